@@ -25,7 +25,7 @@ export interface Page<T> {
 type Method<P, R> = { readonly params: P; readonly result: R };
 type None = Readonly<Record<string, never>>;
 
-/** The limits that genesis sets on transactions and blocks. */
+/** The limits on transactions and blocks that are in force. */
 export interface Limits {
   readonly blockTransactionsMax: number;
   readonly blockBytesMax: number;
@@ -451,7 +451,13 @@ export interface ProposalState {
     | { readonly type: 'administrator'; readonly account: string; readonly administers: boolean }
     | { readonly type: 'rules'; readonly version: number }
     | { readonly type: 'ether'; readonly token: string }
-    | { readonly type: 'replace'; readonly key: string; readonly newKey: string };
+    | { readonly type: 'replace'; readonly key: string; readonly newKey: string }
+    | {
+        readonly type: 'parameters';
+        readonly values: readonly { readonly name: string; readonly value: number }[];
+        readonly from: number;
+      }
+    | { readonly type: 'engine'; readonly engine: 'raft' | 'paxos' | 'pbft' };
   readonly proposer: string;
   readonly until: string;
   /** The members that voted for it. */

@@ -24,9 +24,11 @@
  *   signature is in the certificate of a block that its log never contained, the host concludes that votes were
  *   forgotten, and the validator has to wait like one without a record.
  */
+
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Certificate, CertificateRule } from '../ledger/types/certificate.ts';
 import type { Codec } from '../ledger/types/codec.ts';
+import type { Epoch } from '../ledger/types/epoch.ts';
 import type { Result } from '../ledger/types/errors.ts';
 import type { Header } from '../ledger/types/header.ts';
 import type { BlockId, ChainId, Height, Millis, NodeId } from '../ledger/types/ids.ts';
@@ -38,12 +40,16 @@ export type TimerId = string;
 /** The id of one build request. It is never reused, even if the request was cancelled. */
 export type JobId = string;
 
-/** The configuration for the next height: its validators. */
+/** The configuration for the next height. */
 export interface Config {
   readonly validators: ValidatorSet;
+  /** By default those that the core was created with. An engine without certificates keeps these. */
+  readonly params?: Params;
+  /** The changes of the engine so far, in ascending order; by default none. Only `handover/` reads them. */
+  readonly epochs?: readonly Epoch[];
 }
 
-/** Genesis parameters that every engine has, checked when genesis is read. All times are in milliseconds. */
+/** Parameters that every engine has, from genesis or by vote. All times are in milliseconds. */
 export interface Params {
   /** Timeout of view 0. It doubles with each view, up to `viewTimeoutMsMax`. */
   readonly viewTimeoutMs: number;
@@ -119,6 +125,8 @@ export type Event<M> =
   | { readonly type: 'suspected'; readonly validator: NodeId }
   /** A validator has connected, so the host does not suspect it. It may still have to catch up. */
   | { readonly type: 'connected'; readonly validator: NodeId }
+  /** A validator says that it has this height final, and runs a later engine. It answers no status request of this one. */
+  | { readonly type: 'ahead'; readonly validator: NodeId; readonly height: Height }
   /** This node has the block, and its body matches the transactions root in the header. */
   | { readonly type: 'block'; readonly id: BlockId; readonly header: Header }
   /** Answers a `build` request. null: there is no block for now, and the core may ask again later. */
@@ -182,9 +190,9 @@ export type Effect<M> =
   | { readonly type: 'publish'; readonly block: BlockId }
   /**
    * Starts block sync: other nodes have certified blocks up to at least this height. If `from` contains no validator,
-   * the height is unconfirmed.
+   * or with `isClaim`, the height is unconfirmed.
    */
-  | { readonly type: 'sync'; readonly height: Height; readonly from: readonly NodeId[] }
+  | { readonly type: 'sync'; readonly height: Height; readonly from: readonly NodeId[]; readonly isClaim?: true }
   /**
    * Tells the ledger to follow `head` and to treat everything up to `final` as final. Engines with instant finality
    * adopt one block per height, with its certificate, and `final` is the height of `head`. Block sync cannot deliver a
@@ -308,7 +316,19 @@ export interface CoreModule<M> {
   signed(chainId: ChainId, message: M): Bytes;
   /** Missing if what this engine's validators sign does not show whether they contradict themselves. */
   readonly judgeSigning?: JudgeSigning;
+  /** Set if a network can move to this engine, and away from it. */
+  readonly handover?: Handover<M>;
   create(deps: CoreDeps): ConsensusCore<M>;
+}
+
+/** What `handover/` has to know about the records and messages of an engine. */
+export interface Handover<M> {
+  /** Returns the record of a validator that takes part from `height` on, and has not voted yet. */
+  firstRecord(height: Height): Write;
+  /** Returns the lowest height at which these records let their validator vote. */
+  votesFrom(records: Records): Height;
+  /** Whether a message carries signatures in addition to its own. */
+  hasAttachments(chainId: ChainId, message: M): boolean;
 }
 
 /**

@@ -18,16 +18,17 @@ type QuorumOf = (total: number) => number;
 export function initialVotingState<M>(
   { self, chainId, params, seed }: CoreDeps,
   now: Millis,
-  { head, header, config: { validators }, votesLost, isNew = false }: Resume,
+  { head, header, config, votesLost, isNew = false }: Resume,
   quorumOf: QuorumOf,
   isRecorded: boolean,
 ): VotingState<M> {
+  const { validators } = config;
   const generator = rng(seed);
   return {
     ...initialCoreState<M>(now),
     self,
     chainId,
-    params,
+    params: config.params ?? params,
     rng: generator,
     head: { id: head, header },
     validators,
@@ -70,7 +71,8 @@ export function initialHeightState<M>(
 export const sameValidators = (a: ValidatorSet, b: ValidatorSet): boolean =>
   a.length === b.length && a.every(({ key, power }, i) => key === b[i]!.key && power === b[i]!.power);
 
-export function configure(state: VotingState, { validators }: Config, quorumOf: QuorumOf): void {
+export function configure(state: VotingState, { validators, params }: Config, quorumOf: QuorumOf): void {
+  state.params = params ?? state.params;
   // Allow more time for answers: the new validators may know more than those asked so far, and whoever delivered this
   // block may have further ones.
   if (state.amnesic && (state.shouldAwaitUnknown || !sameValidators(state.validators, validators)))

@@ -19,7 +19,7 @@ export interface Head {
 export interface VotingState<M = unknown> extends CoreState<M> {
   readonly self: NodeId | null;
   readonly chainId: ChainId;
-  readonly params: Params;
+  params: Params;
   readonly rng: Rng;
 
   head: Head;

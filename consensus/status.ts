@@ -12,7 +12,7 @@ import { powerOf } from './quorum.ts';
 import { type Rng, u48 } from './rng.ts';
 import type { HeightState, VotingState } from './state.ts';
 import { isValidator } from './state.ts';
-import { send, setTimer } from './state-machine.ts';
+import { type EventOf, send, setTimer } from './state-machine.ts';
 import { proposalDue } from './timers.ts';
 
 /** Requests the receiver's final height. */
@@ -184,6 +184,12 @@ export function onStatus(state: HeightState, from: NodeId, { height, nonce, reco
   // A validator that answers late may be connected to others that this ledger does not know. Give them time, too.
   if (state.shouldAwaitUnknown && !state.reports.has(from)) armAnswerTimer(state);
   state.reports = new Map(state.reports).set(from, { height, recorded, at: state.now });
+}
+
+/** Blocks that a validator reports keep a recovering one from starting anew, whichever engine has decided them. */
+export function onAhead(state: HeightState, { validator, height }: EventOf<unknown, 'ahead'>): void {
+  if (state.amnesic && isValidator(state, validator))
+    state.reports = new Map(state.reports).set(validator, { height, recorded: false, at: state.now });
 }
 
 /**

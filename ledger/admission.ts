@@ -5,6 +5,7 @@
  */
 
 import type { BlockState } from './block-state.ts';
+import { type ChainConfig, configAfter, type Voted } from './chain-config.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
 import type { LedgerModule } from './module/module.ts';
 import type { Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
@@ -19,18 +20,18 @@ import type { ChainId, Millis, TransactionId } from './types/ids.ts';
 import type { Succession } from './types/succession.ts';
 import { type IdentifiedTransaction, type Operation, summaryOf, type TransactionSummary } from './types/transaction.ts';
 
-/** What applies to every block: rules from genesis, and what this release can execute. */
-export interface Rules {
+/**
+ * What genesis sets, and what this release can execute. Votes change the engine and all parameters but
+ * `limits.windowMs`: {@link configAfter} returns those in force.
+ */
+export interface Rules extends ChainConfig {
   /** The latest known version of the ledger's rules: `RULES_VERSION_MAX`. */
   readonly versionMax: number;
   /** By kind. */
   readonly operations: ReadonlyMap<string, OperationDefinition>;
   readonly modules: readonly LedgerModule[];
   readonly chainId: ChainId;
-  readonly limits: Limits;
   readonly successions: readonly Succession[];
-  /** Voting power needed to decide for the network, out of `total`. It equals the quorum that makes a block final. */
-  quorum(total: number): number;
 }
 
 /** What a transaction is checked against: the state it would be applied to and the ids recorded so far. */
@@ -42,6 +43,7 @@ export interface AdmissionContext {
   readonly time: Millis;
   /** The version of the ledger's rules that the block follows. */
   readonly rulesVersion: number;
+  readonly voted: Voted;
 }
 
 export const createAdmissionContext = (parent: BlockState, time: Millis): AdmissionContext => ({
@@ -50,6 +52,7 @@ export const createAdmissionContext = (parent: BlockState, time: Millis): Admiss
   dedupWindow: parent.dedupWindow,
   time,
   rulesVersion: parent.rulesVersion,
+  voted: parent.voted,
 });
 
 /**
@@ -98,19 +101,30 @@ export interface DecodedOperation {
 type Form = Result<readonly DecodedOperation[], TransactionRefusal>;
 
 /**
- * Stateless checks: whether the transaction is well-formed on this network. Refuses, in this order: WRONG_CHAIN,
- * TRANSACTION_TOO_LARGE, TOO_MANY_OPERATIONS, then for each operation UNKNOWN_OPERATION, MALFORMED_PAYLOAD.
+ * Checks whether the transaction is well-formed on this network, which needs no account. Refuses, in this order:
+ * WRONG_CHAIN, what {@link checkSize} refuses, then for each operation UNKNOWN_OPERATION, MALFORMED_PAYLOAD.
  *
  * Do not keep the result while a transaction waits: decoded payloads can take twenty times the memory of their bytes.
  */
-export function checkForm(rules: Rules, transaction: IdentifiedTransaction): Form {
-  const { size } = transaction;
+export function checkForm(
+  rules: Rules,
+  context: Pick<AdmissionContext, 'voted'>,
+  transaction: IdentifiedTransaction,
+): Form {
   const summary = summaryOf(transaction);
-  const { chainId, operationCount } = summary;
-  if (chainId !== rules.chainId) return refusal('WRONG_CHAIN', chainId);
-  if (size > rules.limits.transactionBytesMax) return refusal('TRANSACTION_TOO_LARGE', size);
-  if (operationCount > rules.limits.operationsMax) return refusal('TOO_MANY_OPERATIONS', operationCount);
-  return decodeOperations(rules, summary.operations);
+  if (summary.chainId !== rules.chainId) return refusal('WRONG_CHAIN', summary.chainId);
+  return checkSize(configAfter(rules, context).limits, transaction) ?? decodeOperations(rules, summary.operations);
+}
+
+/** Refuses, in this order: TRANSACTION_TOO_LARGE, TOO_MANY_OPERATIONS. Returns null if it is within the limits. */
+export function checkSize(
+  limits: Limits,
+  transaction: IdentifiedTransaction,
+): Result<never, TransactionRefusal> | null {
+  const { size } = transaction;
+  const { operationCount } = summaryOf(transaction);
+  if (size > limits.transactionBytesMax) return refusal('TRANSACTION_TOO_LARGE', size);
+  return operationCount > limits.operationsMax ? refusal('TOO_MANY_OPERATIONS', operationCount) : null;
 }
 
 function decodeOperations(rules: Rules, operations: readonly Operation[]): Form {
@@ -151,10 +165,11 @@ export function checkAgainstState(
   const summary = summaryOf(transaction);
   const { sender: address, validUntil, soleKey } = summary;
   const { time } = context;
+  const { limits } = configAfter(rules, context);
   const early = context.rulesVersion < rules.versionMax ? laterOperation(rules, context, summary) : null;
   if (early !== null) return refusal('UNKNOWN_OPERATION', early);
   if (validUntil < time) return refusal('EXPIRED', validUntil);
-  if (validUntil > time + rules.limits.offlineWindowMs) return refusal('BEYOND_WINDOW', validUntil);
+  if (validUntil > time + limits.offlineWindowMs) return refusal('BEYOND_WINDOW', validUntil);
   const senderState = senderStateOf(context.senders, context.state, transaction);
   if (wasRecordedBy(rules, context, senderState, id)) return refusal('DUPLICATE', id);
   if (senderState === null) return refusal('UNKNOWN_SENDER', address);
@@ -166,10 +181,7 @@ export function checkAgainstState(
     } else if (!hasThresholdKeys(account, transaction.signatures)) return refusal('WRONG_KEYS', address);
     if (!sender.roles.includes('submit')) return refusal('NOT_AUTHORISED', address);
   }
-  if (
-    isOffline(rules, summary, time) &&
-    countOfflineIds(context.state, address, time) >= rules.limits.offlineTransactionsMax
-  )
+  if (isOffline(rules, summary, time) && countOfflineIds(context.state, address, time) >= limits.offlineTransactionsMax)
     return refusal('OFFLINE_FULL', address);
   return ok(sender);
 }

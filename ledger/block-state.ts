@@ -1,3 +1,4 @@
+import type { Voted } from './chain-config.ts';
 import { historyLeaf } from './crypto/ids.ts';
 import { appendLeaf, type Frontier } from './crypto/merkle.ts';
 import type { DedupWindow } from './dedup-window.ts';
@@ -23,6 +24,8 @@ export interface BlockState extends IdentifiedHeader {
   readonly validators: ValidatorSet;
   /** The version of the ledger's rules that the next block follows. */
   readonly rulesVersion: number;
+  /** What votes have changed for the next block. It is the parent's object unless this block has changed that. */
+  readonly voted: Voted;
 }
 
 export const appendHistory = (history: Frontier, id: BlockId): Frontier => appendLeaf(history, historyLeaf(id));

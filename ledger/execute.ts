@@ -16,6 +16,7 @@ import {
   type TransactionRefusal,
 } from './admission.ts';
 import type { BlockState } from './block-state.ts';
+import { type ChainConfig, configAfter } from './chain-config.ts';
 import { extendDedupWindow } from './dedup-window.ts';
 import { clipConcerns, createEventCollector } from './event-collector.ts';
 import type { OpenBlock } from './module/module.ts';
@@ -116,6 +117,7 @@ const NOBODY: readonly Successor[] = [];
 /** A block under construction on top of its parent. */
 export class BlockExecution {
   readonly #rules: Rules;
+  readonly #config: ChainConfig;
   readonly #height: Height;
   readonly #state: Overlay;
   readonly #ids = new Set<TransactionId>();
@@ -137,19 +139,20 @@ export class BlockExecution {
   constructor(rules: Rules, parent: BlockState, time: Millis, successors: readonly Successor[] = NOBODY) {
     unwrap(checkRulesKnown(parent.rulesVersion, rules.versionMax));
     this.#rules = rules;
+    this.#config = configAfter(rules, parent);
     this.#height = parent.header.height + 1;
     this.#state = new Overlay(parent.tree);
     this.#successors = successors;
     const dedupWindow = extendDedupWindow(parent.dedupWindow, time, this.#ids);
-    const { senders, rulesVersion } = parent;
-    this.#admission = { state: this.#state, senders, dedupWindow, time, rulesVersion };
+    const { senders, rulesVersion, voted } = parent;
+    this.#admission = { state: this.#state, senders, dedupWindow, time, rulesVersion, voted };
     const context = { state: this.#state, height: this.#height, rulesVersion, parent };
     this.#openBlocks = rules.modules.flatMap(module => module.openBlock?.(context) ?? []);
   }
 
   /** Whether no further transaction may follow, however small it is. */
   isFull(): boolean {
-    if (this.#transactions.length >= this.#rules.limits.blockTransactionsMax) return true;
+    if (this.#transactions.length >= this.#config.limits.blockTransactionsMax) return true;
     return this.#weight >= FULL_WEIGHT && this.#admission.rulesVersion >= WEIGHT_LIMITED;
   }
 
@@ -159,13 +162,13 @@ export class BlockExecution {
    */
   applyTransaction(transaction: IdentifiedTransaction): Result<Receipt, InvalidTransaction> {
     const { id, size } = transaction;
-    const form = checkForm(this.#rules, transaction);
+    const form = checkForm(this.#rules, this.#admission, transaction);
     if (!form.ok) return invalid(id, form.error);
     const sender = checkAgainstState(this.#rules, this.#admission, transaction);
     if (!sender.ok) return invalid(id, sender.error);
     const after = checkDependency(this.#rules, this.#admission, transaction);
     if (!after.ok) return invalid(id, after.error);
-    const { limits } = this.#rules;
+    const { limits } = this.#config;
     const { address } = sender.value;
     const share = this.#senderCounts.get(address) ?? 0;
     if (share >= limits.senderTransactionsMax) return invalid(id, { code: 'SENDER_SHARE_EXCEEDED', concerns: address });
@@ -190,18 +193,18 @@ export class BlockExecution {
     state.meter.startTransaction();
     if (isOffline(this.#rules, summary, time))
       storeOfflineId(state, sender.address, { id, validUntil: summary.validUntil }, time);
-    const { chainId, limits, quorum } = this.#rules;
+    const config = this.#config;
     const context = {
-      chainId,
+      chainId: this.#rules.chainId,
       state,
       sender,
       time,
       height: this.#height,
       transaction: id,
       envelope: openEnvelope(this.#rules, transaction),
-      limits,
+      limits: config.limits,
       rulesVersion,
-      quorum,
+      config,
       successors: this.#successors,
       emit: collector.emit,
     };

@@ -1,5 +1,6 @@
 import type { Rules } from './admission.ts';
 import { appendHistory, type BlockState, validatorsOf } from './block-state.ts';
+import { epochOf, VOTED_PATHS, votedIn } from './chain-config.ts';
 import { blockId, validatorSetHash } from './crypto/ids.ts';
 import { frontierRoot } from './crypto/merkle.ts';
 import { extendDedupWindow } from './dedup-window.ts';
@@ -45,6 +46,7 @@ export function* nextStateInSteps(
 ): Coroutine<BlockState> {
   const tree = yield* updateInSteps(parent.tree, executed.changes);
   const validators = executed.changes.has(activeSet.path()) ? validatorsOf(tree) : parent.validators;
+  const voted = VOTED_PATHS.some(path => executed.changes.has(path)) ? votedIn(tree) : parent.voted;
   const header: Header = {
     version: HEADER_VERSION,
     chainId: rules.chainId,
@@ -57,7 +59,9 @@ export function* nextStateInSteps(
     stateRoot: treeRoot(tree),
     historyRoot: frontierRoot(parent.history),
     nextValidatorsHash:
-      validators === parent.validators ? parent.header.nextValidatorsHash : validatorSetHash(rules.chainId, validators),
+      validators === parent.validators
+        ? parent.header.nextValidatorsHash
+        : validatorSetHash(rules.chainId, validators, epochOf({ voted })),
     seal: proposed.seal,
   };
   const id = blockId(header);
@@ -66,6 +70,7 @@ export function* nextStateInSteps(
     header,
     tree,
     validators,
+    voted,
     history: appendHistory(parent.history, id),
     dedupWindow: extendDedupWindow(parent.dedupWindow, header.time, executed.ids),
     senders: senderCacheAfter(parent.senders, executed.changes.keys()),

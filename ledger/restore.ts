@@ -1,5 +1,6 @@
 import type { Rules } from './admission.ts';
 import { appendHistory, type BlockState, validatorsOf } from './block-state.ts';
+import { epochOf, votedIn } from './chain-config.ts';
 import { blockId, validatorSetHash } from './crypto/ids.ts';
 import { type Frontier, frontierRoot } from './crypto/merkle.ts';
 import type { DedupWindow } from './dedup-window.ts';
@@ -37,7 +38,8 @@ export function resumeState(rules: Rules, stored: StoredState): Result<BlockStat
   const known = checkRulesKnown(rulesVersion, rules.versionMax);
   if (!known.ok) return known;
   const validators = validatorsOf(tree);
-  if (validatorSetHash(rules.chainId, validators) !== header.nextValidatorsHash)
+  const voted = votedIn(tree);
+  if (validatorSetHash(rules.chainId, validators, epochOf({ voted })) !== header.nextValidatorsHash)
     return differs('STORED_VALIDATORS_DIFFER', 'validator set', header);
   const id = blockId(header);
   return ok({
@@ -49,6 +51,7 @@ export function resumeState(rules: Rules, stored: StoredState): Result<BlockStat
     dedupWindow,
     senders: createSenderCache(),
     rulesVersion,
+    voted,
   });
 }
 

@@ -98,3 +98,7 @@ export const STATE_IMPORTED = 7;
 export const SOURCES_SINCE = 7;
 /** The ed25519 signatures of transactions are judged by the cofactored rule, so that they can be verified in batches. */
 export const SIGNATURES_COFACTORED = 7;
+/** Votes change the parameters and the engine: `validators.proposeParameters` and `validators.proposeEngine`. */
+export const CONFIG_VOTED = 7;
+/** Each member has a budget of bytes for a day. */
+export const BYTES_BUDGETED = 7;

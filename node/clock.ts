@@ -80,7 +80,7 @@ export interface NetworkClock {
  * previous median wins, then the earlier one. `elapsed` is monotonic, in ms.
  */
 export function createNetworkClock(
-  driftMs: Millis,
+  params: Pick<Params, 'driftMs'>,
   quorum: (total: number) => number,
   log: Pick<Log, 'info' | 'warn'>,
   read: () => number = Date.now,
@@ -93,7 +93,7 @@ export function createNetworkClock(
   let loggedDrift = 0;
 
   function logDrift(aheadMs: number): void {
-    const drift = Math.abs(aheadMs) > driftMs ? Math.sign(aheadMs) : 0;
+    const drift = Math.abs(aheadMs) > params.driftMs ? Math.sign(aheadMs) : 0;
     if (drift === loggedDrift) return;
     loggedDrift = drift;
     if (drift === 0) log.info({}, 'the clock of this machine agrees with the other validators again');
@@ -115,7 +115,7 @@ export function createNetworkClock(
       const offsetMs = median ?? provisional;
       if (offsetMs === null) return own;
       const networkTime = Math.round(elapsed() + offsetMs);
-      return Math.abs(own - networkTime) > driftMs ? networkTime : own;
+      return Math.abs(own - networkTime) > params.driftMs ? networkTime : own;
     },
     aheadMs: () => (median === null ? null : Math.round(read() - elapsed() - median)),
     adjust(others, self, total, isWeighted = true) {

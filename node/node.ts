@@ -3,6 +3,7 @@
  * narrow ports that it uses, and stopped in the reverse order. Everything impure is created here and passed down.
  */
 
+import { withHandover } from '../consensus/handover/core.ts';
 import { FaultError } from '../ledger/types/errors.ts';
 import { MODULES } from '../modules/rules.ts';
 import { unseal } from './backup/sealing.ts';
@@ -65,7 +66,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   const { genesis } = home;
   const { onStop, restart, fatal } = lifecycle;
   const networkId = genesisId(genesis);
-  const module = engines.get(genesis.consensus.engine)!;
+  const module = withHandover(engines.get(genesis.consensus.engine)!);
   const requestFaults = createRequestFaults(log);
   const metrics: Metrics = createMetrics(() => ({
     ...ledger,

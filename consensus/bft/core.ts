@@ -50,6 +50,7 @@ import { coreOf, dispatchMessage, type EventOf, type MessageHandlers, onWork, se
 import {
   armStallTimer,
   awaitedValidators,
+  onAhead,
   onStatus,
   onStatusRequest,
   recover,
@@ -76,6 +77,11 @@ export const bft = (name: string, leaderOf: LeaderOf): CoreModule<Message> => ({
   codec,
   signed,
   judgeSigning,
+  handover: {
+    firstRecord: height => writeOf(emptyRecord(height, height, null)),
+    votesFrom: records => recordIn(records)!.votesFrom,
+    hasAttachments: (chainId, message) => claimsOf(chainId, message).length > 0,
+  },
   create: deps => createCore({ ...deps, leaderOf }),
 });
 
@@ -91,6 +97,7 @@ const createCore = (deps: Deps): ConsensusCore<Message> =>
       message: onMessage,
       work: onWork,
       suspected: onSuspected,
+      ahead: onAhead,
       connected: ({ suspects }, { validator }) => suspects.delete(validator),
       block: (state, { id, header }) => noteBlock(state, id, header),
       built: onBuilt,

@@ -42,6 +42,7 @@ import { coreOf, dispatchMessage, type EventOf, ignore, type MessageHandlers, on
 import {
   armStallTimer,
   awaitedValidators,
+  onAhead,
   onStatus,
   onStatusRequest,
   recover,
@@ -81,6 +82,11 @@ export const paxos: CoreModule<Message> = {
   spec: { name: 'paxos', certificate: CRASH_ACK, messageBytesMax: MESSAGE_BYTES_MAX },
   codec,
   signed,
+  handover: {
+    firstRecord: height => writeOf(emptyRecord(height, height)),
+    votesFrom: records => recordIn(records)!.votesFrom,
+    hasAttachments: (_, { type }) => type === 'decision',
+  },
   create: createCore,
 };
 
@@ -92,6 +98,7 @@ function createCore(deps: CoreDeps): ConsensusCore<Message> {
       message: onMessage,
       work: onWork,
       suspected: onSuspected,
+      ahead: onAhead,
       // A node that still leads says so with its next heartbeat.
       connected: ignore,
       block: (state, { id, header }) => noteBlock(state, id, header),

@@ -69,6 +69,7 @@ const createCore = (deps: Deps): ConsensusCore<Message> =>
       work: onWork,
       // Miners wait for nobody.
       suspected: ignore,
+      ahead: ignore,
       connected: ignore,
       block: onBlock,
       built: onBuilt,

@@ -5,11 +5,11 @@
 
 import type { BlockId, Height, NodeId } from '../../ledger/types/ids.ts';
 import { allowAnswer, quarterTimeoutMs, syncFrom, syncIfBehind } from '../catch-up.ts';
-import { send, setTimer } from '../state-machine.ts';
+import { type EventOf, send, setTimer } from '../state-machine.ts';
 import { armAnswerTimer, freshReports, requestStatus, type StatusRequest } from '../status.ts';
 import { canStartVoting, horizonOf, isBeyond } from './amnesia.ts';
 import { lastOf, termOfHead } from './log.ts';
-import type { Decision, StatusMessage } from './messages.ts';
+import type { Decision, Message, StatusMessage } from './messages.ts';
 import { isValidator, markRecordChanged, type State } from './state.ts';
 
 /** Sends a peer whose ledger ends at `height` the next decision or, if that is not available, this node's status. */
@@ -54,6 +54,13 @@ export function onStatus(state: State, from: NodeId, status: StatusMessage): voi
   // keep moving away.
   const { height, term, lastHeight, recorded } = previous?.recorded ? previous : status;
   state.reports = new Map(state.reports).set(from, { height, term, lastHeight, recorded, at: state.now });
+}
+
+/** Blocks that a server reports keep a recovering one from starting anew, whichever engine has decided them. */
+export function onAhead(state: State, { validator, height }: EventOf<Message, 'ahead'>): void {
+  if (!state.amnesic || !isValidator(state, validator)) return;
+  const report = { height, term: 0, lastHeight: height, recorded: false, at: state.now };
+  state.reports = new Map(state.reports).set(validator, report);
 }
 
 /**

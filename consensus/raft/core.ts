@@ -38,7 +38,7 @@ import {
   setTimer,
 } from '../state-machine.ts';
 import { awaitedValidators, onAnswerTimeout, requestInitialStatus } from '../status.ts';
-import { catchUp, onStatus, onStatusRequest, onStatusTimeout, recover, requestSync } from './catch-up.ts';
+import { catchUp, onAhead, onStatus, onStatusRequest, onStatusTimeout, recover, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX, signed } from './codec.ts';
 import { adopt, countAcks, onDecision, replayEarly } from './commit.ts';
 import {
@@ -72,6 +72,12 @@ export const raft: CoreModule<Message> = {
   spec: { name: 'raft', certificate: CRASH_ACK, messageBytesMax: MESSAGE_BYTES_MAX },
   codec,
   signed,
+  handover: {
+    firstRecord: height => writeOf({ term: 0, vote: null, base: height - 1, log: [] }),
+    // A server that recovers writes no record before it may vote.
+    votesFrom: () => 0,
+    hasAttachments: (_, { type }) => type === 'decision',
+  },
   create: createCore,
 };
 
@@ -83,6 +89,7 @@ function createCore(deps: CoreDeps): ConsensusCore<Message> {
       message: onMessage,
       work: onWork,
       suspected: onSuspected,
+      ahead: onAhead,
       // A node that still leads says so with its next heartbeat.
       connected: ignore,
       block: (state, { id, header }) => noteBlock(state, id, header),

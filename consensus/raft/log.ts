@@ -36,8 +36,8 @@ export interface Position {
 }
 
 /**
- * The term of the ledger's head. The seal is valid: validators check it before they acknowledge a block, and genesis
- * needs none.
+ * The term of the ledger's head. The seal is valid, as validators check it before they acknowledge a block. Genesis has
+ * none, and neither has the last block of another engine.
  */
 export const termOfHead = ({ header }: { readonly header: Header }): number => termOf(header) ?? 0;
 

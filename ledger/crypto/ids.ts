@@ -1,9 +1,11 @@
 /** Ids and hashes of ledger values: SHA-256 over domain tag, chain id and canonical encoding. */
+
 import { hexDigests, sha256Each, sha256Hex } from '#crypto';
 import { assert } from '../types/assert.ts';
 import { allocatePooled, type Bytes, concatBytes, EMPTY, fromHex, writeHex } from '../types/bytes.ts';
 import { type DecodeError, decode, decodeTrusted, encode } from '../types/codec.ts';
 import { tagPrefix } from '../types/domain-tags.ts';
+import { type Epoch, epoch } from '../types/epoch.ts';
 import { ok, type Result } from '../types/errors.ts';
 import { type Header, header } from '../types/header.ts';
 import { type BlockId, type ChainId, HASH_LENGTH, type Hash, type TransactionId } from '../types/ids.ts';
@@ -137,10 +139,12 @@ export function scratchSigningBytes(chainId: ChainId, id: TransactionId): Bytes 
 
 /**
  * Returns the hash of a validator set. A header's `nextValidatorsHash` is this hash of the set that decides the next
- * height.
+ * height. After a vote on the engine it covers the epoch, so that the last block of one engine names the next.
  */
-export function validatorSetHash(chainId: ChainId, set: ValidatorSet): Hash {
-  return sha256Hex(tagPrefix('quorate/validators/1', chainId), encode(validatorSet, set));
+export function validatorSetHash(chainId: ChainId, set: ValidatorSet, of: Epoch | null = null): Hash {
+  const encoded = encode(validatorSet, set);
+  if (of === null) return sha256Hex(tagPrefix('quorate/validators/1', chainId), encoded);
+  return sha256Hex(tagPrefix('quorate/epoch/1', chainId), concatBytes(encode(epoch, of), encoded));
 }
 
 /** Returns the leaf hash of a block in the history tree. The data of the leaf are the 32 bytes of the id. */

@@ -1,4 +1,5 @@
 import { appendHistory, type BlockState, validatorsOf } from '../block-state.ts';
+import { votedIn } from '../chain-config.ts';
 import { blockId, validatorSetHash } from '../crypto/ids.ts';
 import { EMPTY_FRONTIER, EMPTY_ROOT } from '../crypto/merkle.ts';
 import { createDedupWindow } from '../dedup-window.ts';
@@ -78,6 +79,7 @@ export function genesisBlock(genesis: Genesis, imported: ImportedState | null = 
       dedupWindow,
       senders: createSenderCache(),
       rulesVersion: rulesVersionOf(tree),
+      voted: votedIn(tree),
     },
     changes,
   };

@@ -1,6 +1,7 @@
 import { RULES_VERSION_MAX } from '../rules-version.ts';
 import { hasAdministratorRoles, hasVoterRoles } from '../system/roles.ts';
 import { AMOUNT_MAX } from '../system/tokens/token.ts';
+import { brokenRelation, parameterValue } from '../system/validators/parameter-ranges.ts';
 import { checkRulesKnown } from '../system/validators/rules.ts';
 import type { Address } from '../types/address.ts';
 import { compareText } from '../types/bytes.ts';
@@ -181,24 +182,16 @@ function checkSupplies(genesis: Genesis): void {
   }
 }
 
-/** Checks relations between limits. Without them, one limit would allow what another always refuses. */
 function checkLimits({ limits, consensus: { params } }: Genesis): void {
-  function check<K extends string>(path: string, all: Readonly<Record<K, number>>, name: K, other: K, more = 0): void {
-    const least = all[name] + more;
-    if (least > all[other])
-      throw fault(
-        'GENESIS_LIMITS',
-        `${path}.${name}`,
-        `does not fit into ${path}.${other}`,
-        `Lower it, or raise ${path}.${other} (to ${least} at least).`,
-      );
-  }
-  check('limits', limits, 'transactionBytesMax', 'blockBytesMax');
-  check('limits', limits, 'eventBytesMax', 'transactionBytesMax', EVENT_OVERHEAD);
-  check('limits', limits, 'windowMs', 'offlineWindowMs');
-  check('consensus.params', params, 'viewTimeoutMs', 'viewTimeoutMsMax');
-  check('consensus.params', params, 'blockIntervalMinMs', 'heartbeatMs');
+  const sections = { limits, consensus: params };
+  const broken = brokenRelation(sections);
+  if (broken === null) return;
+  const pathOf = (name: string): string => name.replace('consensus.', 'consensus.params.');
+  const least = parameterValue(sections, broken.smaller) + broken.margin;
+  throw fault(
+    'GENESIS_LIMITS',
+    pathOf(broken.smaller),
+    `does not fit into ${pathOf(broken.larger)}`,
+    `Lower it, or raise ${pathOf(broken.larger)} (to ${least} at least).`,
+  );
 }
-
-/** Size of a transaction without the event that it records: body, sixteen signatures, ignored fields. */
-const EVENT_OVERHEAD = 4 * 1024;

@@ -6,10 +6,11 @@
 
 import { sha256Hex } from '#crypto';
 import type { Rules } from '../admission.ts';
+import type { ChainConfig } from '../chain-config.ts';
 import { accountAddress } from '../crypto/keys.ts';
 import { type LedgerModule, operationsByKind } from '../module/module.ts';
 import type { Limits } from '../module/operation.ts';
-import { FIRST_VERSION, PARAMETERS_SINCE, RULES_VERSION_MAX } from '../rules-version.ts';
+import { BYTES_BUDGETED, FIRST_VERSION, PARAMETERS_SINCE, RULES_VERSION_MAX } from '../rules-version.ts';
 import { type Holders, holders } from '../system/members/account.ts';
 import { type NetworkNode, nodeRole } from '../system/members/network-node.ts';
 import { prefixDigits } from '../system/members/prefixes.ts';
@@ -19,6 +20,7 @@ import { type StakingTerms, termsFields } from '../system/staking/params.ts';
 import { BONDS_MAX } from '../system/staking/stake.ts';
 import { admins, amount, decimals, positiveAmount, tokenId } from '../system/tokens/token.ts';
 import { type RegisteredValidator, registeredValidator } from '../system/validators/active-set.ts';
+import { NO_BUDGET } from '../system/validators/parameter-ranges.ts';
 import {
   CODE_BYTES_LIMIT,
   FIRST_BLOCK_NUMBER_MAX,
@@ -28,7 +30,6 @@ import {
 import { rulesVersionNumber } from '../system/validators/rules.ts';
 import { type Address, address } from '../types/address.ts';
 import { compareText } from '../types/bytes.ts';
-import { quorumForEngine } from '../types/certificate.ts';
 import { ascending, type Codec, encode, mapped, option, struct, text, uint } from '../types/codec.ts';
 import { tagPrefix } from '../types/domain-tags.ts';
 import {
@@ -344,18 +345,25 @@ export const genesis: Codec<Genesis> = {
   },
 };
 
-export const rulesOf = (
-  { chainId, limits, successions, consensus }: Genesis,
-  modules: readonly LedgerModule[],
-): Rules => ({
+/** A member that records 100 transfers a second, day and night, uses less than a tenth. */
+export const BYTES_PER_DAY_DEFAULT = 50_000_000_000;
+
+/** A network that began with earlier rules has no budget until its validators vote for one. */
+export const firstConfigOf = ({ consensus, limits, rulesVersion }: Genesis): ChainConfig => ({
+  engine: consensus.engine,
+  consensus: consensus.params,
+  limits,
+  budget: { bytesPerDay: rulesVersion >= BYTES_BUDGETED ? BYTES_PER_DAY_DEFAULT : NO_BUDGET },
+});
+
+export const rulesOf = (value: Genesis, modules: readonly LedgerModule[]): Rules => ({
+  ...firstConfigOf(value),
   versionMax: RULES_VERSION_MAX,
   operations: operationsByKind(modules),
   modules,
-  limits,
-  successions,
+  successions: value.successions,
   // It is a slice of the genesis file, which takes several times as long to compare with each transaction's.
-  chainId: canonicalText(chainId),
-  quorum: quorumForEngine(consensus.engine),
+  chainId: canonicalText(value.chainId),
 });
 
 const sumOf = (parts: readonly { readonly amount: bigint }[]): bigint =>

@@ -1,5 +1,13 @@
 /** What leaves the mempool when a block has become final. */
-import { type AdmissionContext, checkAgainstState, checkDependency, isOffline, type Rules } from '../admission.ts';
+import {
+  type AdmissionContext,
+  checkAgainstState,
+  checkDependency,
+  checkSize,
+  isOffline,
+  type Rules,
+} from '../admission.ts';
+import { configAfter } from '../chain-config.ts';
 import type { Millis, TransactionId } from '../types/ids.ts';
 import { summaryOf } from '../types/transaction.ts';
 import { type PoolContents, sweepAfter } from './contents.ts';
@@ -50,6 +58,8 @@ function isUnrecordable(
   context: AdmissionContext,
   { transaction, readyLink }: Waiting,
 ): boolean {
+  // A vote may have lowered the limits since it was admitted.
+  if (checkSize(configAfter(rules, context).limits, transaction) !== null) return true;
   const checked = checkAgainstState(rules, context, transaction);
   // If it is ready, its predecessor was recorded. If the check fails now, that was so long ago that its id is
   // forgotten.

@@ -170,7 +170,7 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
     const queue = queueOf(context, transaction);
     const refusal =
       capacityRefusalOf(queue, transaction, isHeld) ??
-      (checkedIn === undefined ? errorOf(checkForm(rules, transaction)) : null) ??
+      (checkedIn === undefined ? errorOf(checkForm(rules, context, transaction)) : null) ??
       (checkedIn === context ? null : errorOf(checkAgainstState(rules, context, transaction)));
     if (refusal !== null) return err(refusal);
     const { name, awaited, envelope } = orderingOf(rules, transaction);

@@ -3,6 +3,7 @@
  * only its {@link Context}.
  */
 
+import type { ChainConfig } from '../chain-config.ts';
 import type { RecoverableSignature } from '../crypto/port.ts';
 import { Overlay, type StateReader } from '../state/overlay.ts';
 import type { Address } from '../types/address.ts';
@@ -42,7 +43,7 @@ export interface Sender {
   readonly roles: readonly Role[];
 }
 
-/** Limits of the network, from genesis. None is higher than that of the wire format. */
+/** Limits of the network, from genesis or by vote. None is higher than that of the wire format. */
 export interface Limits {
   readonly blockTransactionsMax: number;
   readonly blockBytesMax: number;
@@ -75,8 +76,8 @@ export interface Context {
   readonly limits: Limits;
   /** The version of the ledger's rules for this block. An operation behaves as that version says. */
   readonly rulesVersion: number;
-  /** Returns the voting power needed to decide for the network, out of `total`. */
-  quorum(total: number): number;
+  /** The engine and the parameters that are in force for this block. `limits` is a part of it. */
+  readonly config: ChainConfig;
   /**
    * If this block is a succession, the validators that continue the network, in ascending order of key. Otherwise
    * empty.

@@ -5,6 +5,7 @@ import { assert } from '../types/assert.ts';
 import type { Bytes } from '../types/bytes.ts';
 import type { CertificateRule } from '../types/certificate.ts';
 import { encode, encodeList } from '../types/codec.ts';
+import { ruleIn } from '../types/epoch.ts';
 import type { Header } from '../types/header.ts';
 import type { Hash, Height } from '../types/ids.ts';
 import { type Receipt, receipt } from '../types/receipt.ts';
@@ -24,6 +25,7 @@ import { minimalCertificate } from './certificate.ts';
 
 /** Proves that a block is final, for any claim about the block. */
 export interface FinalityEvidence {
+  /** The engine in genesis, and its rule. */
   readonly engine: string;
   readonly rule: CertificateRule;
   /** The genesis set. */
@@ -133,17 +135,24 @@ export function buildFinality(evidence: FinalityEvidence): FinalityProof {
   assert(target.header.height > 0, 'block 0 needs no proof');
   const changeProofs: SetChangeProof[] = [];
   let currentSet = validators;
+  let currentRule = rule;
   for (const change of changes) {
     const { deciders } = change;
-    const certificate = minimalCertificate(change.certificate, deciders ?? currentSet, rule, deciders && currentSet);
+    const certificate = minimalCertificate(
+      change.certificate,
+      deciders ?? currentSet,
+      currentRule,
+      deciders && currentSet,
+    );
     changeProofs.push({ ...change, certificate, ancestry: ancestry(change.header.height) });
     currentSet = change.validators;
+    currentRule = ruleIn(change.epoch, rule);
   }
   return {
     engine,
     origin,
     ancestry: ancestry(0),
     changes: changeProofs,
-    target: { ...target, certificate: minimalCertificate(target.certificate, currentSet, rule) },
+    target: { ...target, certificate: minimalCertificate(target.certificate, currentSet, currentRule) },
   };
 }

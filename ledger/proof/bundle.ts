@@ -2,13 +2,15 @@
  * The proof bundle (docs/protocol/proofs.md). It proves that a transaction was recorded, or what value a
  * state key had at some height, to anyone who trusts the genesis. No other trust is needed.
  */
+
 import { PATH_MAX } from '../crypto/merkle.ts';
 import { STATE_KEY_BYTES_MAX } from '../state/overlay.ts';
 import { type StateProof, stateProof } from '../state/proof.ts';
 import { type Bytes, equalBytes } from '../types/bytes.ts';
 import { type Certificate, certificate } from '../types/certificate.ts';
-import { bytes, type Codec, encode, list, mapped, option, struct, text, uint, union } from '../types/codec.ts';
+import { bytes, type Codec, encode, flags, list, mapped, option, struct, text, uint, union } from '../types/codec.ts';
 import type { Tag } from '../types/domain-tags.ts';
+import { type Epoch, epoch } from '../types/epoch.ts';
 import { type Header, header } from '../types/header.ts';
 import { type Hash, type Height, hash, height } from '../types/ids.ts';
 import { type Receipt, receipt } from '../types/receipt.ts';
@@ -36,7 +38,7 @@ export interface FinalHeader {
   readonly certificate: Certificate;
 }
 
-/** A final block that changes the validator set. */
+/** A final block that changes the validator set, or the engine. */
 export interface SetChange extends FinalHeader {
   /**
    * The set that decided this block, if changes before it were skipped. Null if it is the set that the proof has
@@ -45,6 +47,8 @@ export interface SetChange extends FinalHeader {
   readonly deciders: ValidatorSet | null;
   /** The set from the next height on. */
   readonly validators: ValidatorSet;
+  /** The epoch of the next height. */
+  readonly epoch: Epoch | null;
 }
 
 /** A set change with proof that its block is an ancestor of the target. */
@@ -73,6 +77,7 @@ export type Claim =
 
 /** Proves that a block is final to anyone who trusts the genesis. For engines with certificates. */
 export interface FinalityProof {
+  /** The engine in genesis. */
   readonly engine: string;
   /** Block 0. Its parent is the genesis id. */
   readonly origin: Header;
@@ -104,12 +109,44 @@ export interface WorkBundle {
 
 const path: Codec<readonly Hash[]> = list(hash, PATH_MAX);
 
-const finalHeader = { header, parent: header, certificate } as const;
+const finalHeader = struct<FinalHeader>({ header, parent: header, certificate });
 
-const setChange = { ...finalHeader, deciders: option(validatorSet), validators: validatorSet } as const;
+/** Which optional fields of a set change follow. Without an epoch, this is the encoding of an optional `deciders`. */
+const optionalFields = flags(['deciders', 'epoch'] as const);
+
+const setChange: Codec<SetChange> = {
+  write(writer, value) {
+    finalHeader.write(writer, value);
+    optionalFields.write(
+      writer,
+      (['deciders', 'epoch'] as const).filter(field => value[field] !== null),
+    );
+    if (value.deciders !== null) validatorSet.write(writer, value.deciders);
+    if (value.epoch !== null) epoch.write(writer, value.epoch);
+    validatorSet.write(writer, value.validators);
+  },
+  read(reader) {
+    const block = finalHeader.read(reader);
+    const present = optionalFields.read(reader);
+    return {
+      ...block,
+      deciders: present.includes('deciders') ? validatorSet.read(reader) : null,
+      epoch: present.includes('epoch') ? epoch.read(reader) : null,
+      validators: validatorSet.read(reader),
+    };
+  },
+};
+
+const setChangeProof: Codec<SetChangeProof> = {
+  write(writer, value) {
+    setChange.write(writer, value);
+    path.write(writer, value.ancestry);
+  },
+  read: reader => ({ ...setChange.read(reader), ancestry: path.read(reader) }),
+};
 
 /** Set changes as in a bundle, but without a target, and therefore without their paths to it. */
-export const setChanges: Codec<readonly SetChange[]> = list(struct<SetChange>(setChange), SET_CHANGES_MAX);
+export const setChanges: Codec<readonly SetChange[]> = list(setChange, SET_CHANGES_MAX);
 
 const claim: Codec<Claim> = union({
   transaction: [1, struct({ transaction, receipt, sides: uint(), transactionPath: path, receiptPath: path })],
@@ -130,8 +167,8 @@ const finality = {
   engine: text(32),
   origin: header,
   ancestry: path,
-  changes: list(struct<SetChangeProof>({ ...setChange, ancestry: path }), SET_CHANGES_MAX),
-  target: struct<FinalHeader>(finalHeader),
+  changes: list(setChangeProof, SET_CHANGES_MAX),
+  target: finalHeader,
 };
 
 export const finalityProof: Codec<FinalityProof> = struct(finality);

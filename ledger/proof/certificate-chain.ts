@@ -3,17 +3,18 @@
 import { blockId, historyLeaf, validatorSetHash } from '../crypto/ids.ts';
 import { verifyInclusion } from '../crypto/merkle.ts';
 import { type CertificateRule, isUnsigned } from '../types/certificate.ts';
+import { type Epoch, isSameEpoch, ruleIn } from '../types/epoch.ts';
 import type { Header } from '../types/header.ts';
 import type { Hash, Height } from '../types/ids.ts';
-import { isSuccessorSet, type SuccessionSummary, successionOf } from '../types/succession.ts';
+import { isSuccessorSet, successionOf } from '../types/succession.ts';
 import type { ValidatorSet } from '../types/validator.ts';
 import type { FinalHeader, FinalityProof, SetChange } from './bundle.ts';
 import { hasMajorityOf, isMinimal } from './certificate.ts';
-import { verifyFinality } from './succession.ts';
+import { type FinalityRules, verifyFinality } from './succession.ts';
 import type { TrustedGenesis } from './trusted-genesis.ts';
 import type { CheckResult } from './verdict.ts';
 
-/** Checks that the target is final on this genesis, under the rule of its engine. */
+/** Checks that the target is final on this genesis, whose engine has this `rule`. */
 export const checkFinality = (proof: FinalityProof, genesis: TrustedGenesis, rule: CertificateRule): CheckResult =>
   checkNetwork(proof, genesis) ?? checkSetChanges(proof, genesis) ?? checkCertificates(proof, genesis, rule);
 
@@ -95,16 +96,19 @@ function reachedSet(
   let currentHash = isSuccession ? first.parent.nextValidatorsHash : genesisHash;
   const seen = new Set(isSuccession ? [] : [genesisHash]);
   let height = 0;
-  for (const { parent, header, deciders, validators: next } of changes) {
+  let currentEpoch: Epoch | null = null;
+  for (const { parent, header, deciders, validators: next, epoch } of changes) {
     if (deciders !== null) {
-      currentHash = validatorSetHash(chainId, deciders);
+      // In the epoch that the proof has reached, so that it cannot skip a change of the engine.
+      currentHash = validatorSetHash(chainId, deciders, currentEpoch);
       if (seen.has(currentHash)) return null;
     }
     if (!follows(header, parent) || parent.nextValidatorsHash !== currentHash || header.height <= height) return null;
-    currentHash = validatorSetHash(chainId, next);
+    currentHash = validatorSetHash(chainId, next, epoch);
     if (header.nextValidatorsHash !== currentHash || seen.has(currentHash)) return null;
     seen.add(currentHash);
     height = header.height;
+    currentEpoch = epoch;
   }
   return currentHash;
 }
@@ -118,7 +122,12 @@ export const checkCertificates = (
   rule: CertificateRule,
 ): CheckResult =>
   checkChangeCertificates(changes, genesis, rule) ??
-  checkCertificate(target, (changes.at(-1) ?? genesis).validators, null, rule, genesis.successions);
+  checkCertificate(target, null, {
+    validators: (changes.at(-1) ?? genesis).validators,
+    rule,
+    epoch: changes.at(-1)?.epoch ?? null,
+    successions: genesis.successions,
+  });
 
 function checkChangeCertificates(
   changes: readonly SetChange[],
@@ -128,9 +137,11 @@ function checkChangeCertificates(
   const { successions } = genesis;
   let currentSet = genesis.validators;
   let previousSet: ValidatorSet | null = null;
+  let epoch: Epoch | null = null;
   for (const change of changes) {
     const { certificate, deciders } = change;
-    const error = checkCertificate(change, deciders ?? currentSet, deciders && currentSet, rule, successions);
+    const rules = { validators: deciders ?? currentSet, rule, epoch, successions };
+    const error = checkCertificate(change, deciders && currentSet, rules);
     if (error !== null) return error;
     const succession = successionOf(successions, blockId(change.header));
     const keys = change.validators.map(validator => validator.key);
@@ -139,24 +150,25 @@ function checkChangeCertificates(
     // The previous set could have vouched for this change directly, so the change before it was not needed.
     if (deciders && previousSet && hasMajorityOf(previousSet, certificate, deciders))
       return { code: 'PROOF_NOT_MINIMAL' };
-    previousSet = succession ? null : currentSet;
+    previousSet = succession || !isSameEpoch(epoch, change.epoch) ? null : currentSet;
     currentSet = change.validators;
+    epoch = change.epoch;
   }
   return null;
 }
 
 /**
- * Checks that a quorum of `deciders` has signed the block and, if `known` is given, also a majority of that set, which
- * thereby vouches for `deciders`.
+ * Checks that a quorum of the deciders has signed the block and, if `known` is given, also a majority of that set, which
+ * thereby vouches for them.
  */
 function checkCertificate(
   { header, certificate }: FinalHeader,
-  deciders: ValidatorSet,
   known: ValidatorSet | null,
-  rule: CertificateRule,
-  successions: readonly SuccessionSummary[],
+  rules: FinalityRules,
 ): CheckResult {
-  const result = verifyFinality(header, blockId(header), certificate, { validators: deciders, rule, successions });
+  const { validators: deciders } = rules;
+  const rule = ruleIn(rules.epoch, rules.rule);
+  const result = verifyFinality(header, blockId(header), certificate, rules);
   if (!result.ok) return result.error;
   if (known && !hasMajorityOf(known, certificate, deciders)) return { code: 'PROOF_VALIDATORS' };
   return isMinimal(certificate, deciders, rule, known) ? null : { code: 'PROOF_NOT_MINIMAL' };

@@ -7,6 +7,7 @@ import { verifyStateProof } from '../state/proof.ts';
 import { type Bytes, equalBytes } from '../types/bytes.ts';
 import { CERTIFICATE_RULES, type CertificateRule, isUnsigned } from '../types/certificate.ts';
 import { type Codec, decode, encode } from '../types/codec.ts';
+import { ruleIn } from '../types/epoch.ts';
 import { err, ok, type Result } from '../types/errors.ts';
 import type { Header, IdentifiedHeader } from '../types/header.ts';
 import type { Hash } from '../types/ids.ts';
@@ -96,16 +97,21 @@ function verifyCertifiedBundle(
   if (error !== null) return err(error);
   const start = proof.changes[0] ?? proof.target;
   const succession = isUnsigned(start.certificate) ? successionOf(genesis.successions, blockId(start.header)) : null;
-  const assume = ASSUMPTIONS[rule.faultModel];
+  // A proof is as weak as the weakest engine whose certificates it relies on.
+  const later = proof.changes.map(({ epoch }) => ruleIn(epoch, rule));
+  const rules = succession !== null && later.length > 0 ? later : [rule, ...later];
+  const faultModel = rules.some(each => each.faultModel === 'crash') ? 'crash' : 'byzantine';
+  const assume = ASSUMPTIONS[faultModel];
   const assumption =
     succession === null ? assume('genesis') : `${assume('the succession')}; and the members agreed on the succession`;
   const evidence = {
     finality: 'instant',
-    faultModel: rule.faultModel,
+    faultModel,
     setChanges: proof.changes.length,
     succession,
   } as const;
-  return ok({ ...commonResult(proof, header, genesis), assumption, ...evidence });
+  const engine = proof.changes.at(-1)?.epoch?.engine ?? genesis.engine;
+  return ok({ ...commonResult(proof, header, genesis), engine, assumption, ...evidence });
 }
 
 const WORK_ASSUMPTION =

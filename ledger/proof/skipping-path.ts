@@ -8,6 +8,7 @@
 import { validatorSetHash } from '../crypto/ids.ts';
 import { assert } from '../types/assert.ts';
 import { isUnsigned } from '../types/certificate.ts';
+import type { Epoch } from '../types/epoch.ts';
 import type { Hash } from '../types/ids.ts';
 import type { Coroutine } from '../types/support/coroutine.ts';
 import type { ValidatorSet } from '../types/validator.ts';
@@ -31,6 +32,7 @@ export interface DecidedSetChange extends SetChange {
 /** A set that is proven to belong to the chain. */
 interface ProvenSet {
   readonly validators: ValidatorSet;
+  readonly epoch: Epoch | null;
   readonly hash: Hash;
 }
 
@@ -51,13 +53,19 @@ export function* findSkippingPath(
   const first = history.length > 0 ? history.at(0) : null;
   const start = first && isUnsigned(first.certificate) ? [{ ...first, deciders: null }] : [];
   const validators = start[0]?.validators ?? genesis;
-  const origin: ProvenSet = { validators, hash: validatorSetHash(chainId, validators) };
+  const epoch = start[0]?.epoch ?? null;
+  const origin: ProvenSet = { validators, epoch, hash: validatorSetHash(chainId, validators, epoch) };
   const path: Step[] = [];
   const currentSet = (): ProvenSet => path.at(-1) ?? origin;
 
-  /** Returns whether a set decided the block of a change itself, or has a majority among the signers of that block. */
-  const leadsTo = (change: DecidedSetChange, { validators, hash }: ProvenSet): boolean =>
-    hash === change.parent.nextValidatorsHash || hasMajorityOf(validators, change.certificate, change.deciders);
+  /**
+   * Returns whether a set decided the block of a change itself, or has a majority among the signers of that block and
+   * is of the same epoch.
+   */
+  const leadsTo = ({ parent, certificate, deciders }: DecidedSetChange, set: ProvenSet): boolean =>
+    set.hash === parent.nextValidatorsHash ||
+    (hasMajorityOf(set.validators, certificate, deciders) &&
+      validatorSetHash(chainId, deciders, set.epoch) === parent.nextValidatorsHash);
 
   function* read(index: number): Coroutine<DecidedSetChange | null> {
     if (index >= history.length) return null;
@@ -87,7 +95,7 @@ export function* findSkippingPath(
   }
 
   function append(change: DecidedSetChange): void {
-    const hash = validatorSetHash(chainId, change.validators);
+    const hash = validatorSetHash(chainId, change.validators, change.epoch);
     const indexOf = (set: Hash): number => [origin, ...path].findIndex(step => step.hash === set);
     // If a set returns, the changes since it was last in force are not needed.
     const repeated = indexOf(hash);
@@ -99,7 +107,7 @@ export function* findSkippingPath(
     if (deciders >= 0) path.length = deciders;
     else while (path.length > 0 && leadsTo(change, path.at(-2) ?? origin)) path.pop();
     const added = deciders >= 0 ? { ...change, deciders: null } : change;
-    path.push({ validators: change.validators, hash, change: added });
+    path.push({ validators: change.validators, epoch: change.epoch, hash, change: added });
   }
 
   let nextIndex = start.length;

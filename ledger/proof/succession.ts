@@ -2,6 +2,7 @@
  * Blocks that are final without a quorum's signatures, because so many validators are permanently lost that the others
  * are no quorum. Instead of collecting signatures, every operator adds the id of such a block to genesis.json.
  */
+
 import { verifyEach } from '#crypto';
 import type { Crypto } from '../crypto/port.ts';
 import { hasValidSignatures } from '../crypto/signatures.ts';
@@ -11,6 +12,7 @@ import { identifyBlock } from '../transactions-root.ts';
 import { block, type IdentifiedBlock } from '../types/block.ts';
 import { type Certificate, type CertificateRule, isUnsigned } from '../types/certificate.ts';
 import { decode } from '../types/codec.ts';
+import { type Epoch, ruleIn } from '../types/epoch.ts';
 import { err, ok, type Result } from '../types/errors.ts';
 import type { Header, IdentifiedHeader } from '../types/header.ts';
 import type { BlockId } from '../types/ids.ts';
@@ -40,7 +42,10 @@ export type FinalityError = CertificateError | { readonly code: 'UNKNOWN_SUCCESS
 
 export interface FinalityRules {
   readonly validators: ValidatorSet;
+  /** That of the engine in genesis. A succession has its phase in every epoch, which its proof need not show. */
   readonly rule: CertificateRule;
+  /** The epoch of the block's height. */
+  readonly epoch: Epoch | null;
   readonly successions: readonly SuccessionSummary[];
 }
 
@@ -52,9 +57,10 @@ export function verifyFinality(
   header: Header,
   id: BlockId,
   certificate: Certificate,
-  { validators, rule, successions }: FinalityRules,
+  { validators, rule: first, epoch, successions }: FinalityRules,
   verifyClaims: Crypto['verifyEach'] = verifyEach,
 ): Result<void, FinalityError> {
+  const rule = isUnsigned(certificate) ? first : ruleIn(epoch, first);
   const certified = verifyCertificate(header, id, certificate, validators, rule, verifyClaims);
   const mayBeSuccession = isUnsigned(certificate) && certificate.view === 0;
   if (certified.ok || certified.error.code !== 'CERTIFICATE_QUORUM' || !mayBeSuccession) return certified;

@@ -15,6 +15,7 @@ interface Proved {
   /** Compare this with the genesis id that others know. Everything else follows from it, except for a succession. */
   readonly genesisId: Hash;
   readonly chainId: ChainId;
+  /** The engine that decided the block. */
   readonly engine: string;
   /** What must be true for the proof to be valid. */
   readonly assumption: string;
@@ -35,6 +36,7 @@ interface Proved {
 /** Validators have signed that the block is final. */
 export interface InstantFinality {
   readonly finality: 'instant';
+  /** `crash` if any engine on the way to the block tolerates only crashes. */
   readonly faultModel: CertificateRule['faultModel'];
   /**
    * Number of validator sets that the proof leads through after the genesis set, including the set that decided the

@@ -2,11 +2,11 @@ import { type Codec, list, struct } from './codec.ts';
 import { type Header, header, type IdentifiedHeader } from './header.ts';
 import { type IdentifiedTransaction, TRANSACTION_BYTES_MAX, type Transaction, transaction } from './transaction.ts';
 
-/** Bounds of the wire format. The limits in genesis cannot be higher. */
+/** Bounds of the wire format. The limits of a network cannot be higher. */
 export const BLOCK_TRANSACTIONS_MAX = 20_000;
 export const BLOCK_BYTES_MAX = 8 * 1024 * 1024;
 
-/** The limits in genesis on the size of a block. */
+/** The limits of a network on the size of a block. */
 export interface BlockLimits {
   readonly blockTransactionsMax: number;
   readonly blockBytesMax: number;

@@ -14,6 +14,7 @@ export type Tag =
   | 'quorate/transaction-signature/1'
   | 'quorate/block/1'
   | 'quorate/validators/1'
+  | 'quorate/epoch/1'
   | 'quorate/account/1'
   | 'quorate/message/1'
   | 'quorate/hello/1'

@@ -19,8 +19,8 @@ export interface BlockTimer {
 }
 
 /** `now` is the engine's clock. */
-export function createBlockTimer({ home, chain, log }: AgreementPorts, now: () => Millis): BlockTimer {
-  const futureBlocks = createFutureBlocks(chain, home.genesis.consensus.params.driftMs, now);
+export function createBlockTimer({ inForce, chain, log }: AgreementPorts, now: () => Millis): BlockTimer {
+  const futureBlocks = createFutureBlocks(chain, inForce.params, now);
   const shouldLog = createLogThrottle();
   const executionMs = new Map<BlockId, Millis>();
   /** When the first message or pending transaction of the current height arrived. */

@@ -2,9 +2,12 @@
 
 import type { Config } from '../../consensus/core.ts';
 import { isEnvelope } from '../../ledger/admission.ts';
+import type { BlockState } from '../../ledger/block-state.ts';
 import type { Chain } from '../../ledger/chain.ts';
+import { epochOf } from '../../ledger/chain-config.ts';
 import { SIGNATURES_COFACTORED } from '../../ledger/rules-version.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import { ruleIn } from '../../ledger/types/epoch.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import { VERDICT_RETRY_MS } from '../limits.ts';
 import { createLogThrottle, PEER_LINES_MAX } from '../log/log-throttle.ts';
@@ -31,13 +34,15 @@ export function createBlockValidator(
   const validating = new Set<BlockId>();
   const shouldLog = createLogThrottle(PEER_LINES_MAX);
   const orphans = new Set<BlockId>();
-  const trustsMembers = canTrustMembers(module.spec.certificate);
 
   /**
    * Verifies the signatures of a block's transactions. null: no verdict, because the verifier is overloaded or the
    * height has become final meanwhile.
    */
-  async function verifySignatures(block: IdentifiedBlock, rulesVersion: number): Promise<boolean | null> {
+  async function verifySignatures(block: IdentifiedBlock, parent: BlockState | null): Promise<boolean | null> {
+    const { rulesVersion } = parent ?? chain.final;
+    // A parent that is not known may be the last block of an engine with trust.
+    const trustsMembers = parent !== null && canTrustMembers(ruleIn(epochOf(parent), module.spec.certificate));
     // The signature of an envelope is in no proof's checks, so every validator verifies it under every engine.
     const untrusted = trustsMembers ? block.transactions.filter(isEnvelope) : block.transactions;
     const unknown = untrusted.filter(transaction => !intake.peerSignatures.isVerified(transaction));
@@ -65,14 +70,14 @@ export function createBlockValidator(
 
   async function validateBlock(id: BlockId): Promise<void> {
     const known = chain.stateOf(id);
-    if (known) return answer(id, configOf(known));
+    if (known) return answer(id, configOf(chain.rules, known));
     const block = held.get(id);
     if (!block || validating.has(id) || isStopped()) return;
     const parent = chain.stateOf(block.header.parent);
     // The parent may change the rule for signatures.
     if (parent === null && chain.final.rulesVersion < SIGNATURES_COFACTORED) return void orphans.add(id);
     validating.add(id);
-    const areValid = await verifySignatures(block, (parent ?? chain.final).rulesVersion);
+    const areValid = await verifySignatures(block, parent);
     if (isStopped()) return;
     if (areValid)
       return runInSlices({
@@ -94,7 +99,7 @@ export function createBlockValidator(
    */
   function handleVerdict(id: BlockId, verdict: ReturnType<Chain['validate']>): void {
     validating.delete(id);
-    if (verdict.ok) answer(id, configOf(verdict.value));
+    if (verdict.ok) answer(id, configOf(chain.rules, verdict.value));
     else if (verdict.error.code === 'UNKNOWN_PARENT') orphans.add(id);
     else answer(id, null, verdict.error);
   }

@@ -52,13 +52,12 @@ export interface EngineBindings {
   checkQuorum(): void;
 }
 
-function resumeOf({ module, store, chain, votesLost }: AgreementPorts, self: NodeId | null, records: Records): Resume {
+function resumeOf({ inForce, store, chain, votesLost }: AgreementPorts, self: NodeId | null, records: Records): Resume {
   const { id, header } = chain.head;
   // A new validator has no votes that it may have forgotten. This node trusts an unused home directory only if it is
   // a quorum by itself, so that there is no other validator to ask: a directory that was copied before its first
   // start looks unused again each time the copy is restored.
-  const isNew =
-    self !== null && isQuorumAlone(self, chain.head.validators, module.spec.certificate) && store.isUnused(self);
+  const isNew = self !== null && isQuorumAlone(self, chain.head.validators, inForce.rule) && store.isUnused(self);
   return {
     records,
     blocks: store.recovered.pending
@@ -66,7 +65,7 @@ function resumeOf({ module, store, chain, votesLost }: AgreementPorts, self: Nod
       .map(block => ({ id: block.id, header: block.header })),
     head: id,
     header,
-    config: configOf(chain.head),
+    config: configOf(chain.rules, chain.head),
     votesLost: votesLost || isNew,
     isNew,
   };
@@ -81,7 +80,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
    * Validators only vote for a block once their clocks are within `driftMs` of its time. If the last block is dated
    * further ahead, because most clocks were wrong, the next one is too, and this validator must not find it too early.
    */
-  const earliestTime = (): Millis => chain.head.header.time - params.driftMs;
+  const earliestTime = (): Millis => chain.head.header.time - ports.inForce.params.driftMs;
   let isStarted = false;
   // Block sync and arriving transactions read this clock before the engine starts. It must not follow the machine's
   // clock until that is synchronised: it could not go back.
@@ -148,7 +147,6 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
   const signerPorts: SignerPorts | null = validator && {
     ...validator,
     chainId,
-    judgeSigning: module.judgeSigning,
     nodeKey: home.nodeKey,
     log,
     refused: forgottenVotes.refused,

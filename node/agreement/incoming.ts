@@ -3,6 +3,7 @@
 import type { Event } from '../../consensus/core.ts';
 import { isValidator } from '../../consensus/state.ts';
 import type { Chain } from '../../ledger/chain.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -117,7 +118,9 @@ export function createIncoming<M>(ports: IncomingPorts<M>): Incoming {
       if (header.chainId !== final.chainId) return 'reject';
       if (publisher === 'peer') ports.proposed(from.key, header);
       // A valid block has no more transactions than this. A larger one would only use memory and time.
-      if (leaves.length / LEAF_BYTES > chain.rules.limits.blockTransactionsMax) return 'reject';
+      // A block that this node lacks may have raised the limit.
+      if (leaves.length / LEAF_BYTES > configAfter(chain.rules, chain.head).limits.blockTransactionsMax)
+        return header.parent === chain.head.id ? 'reject' : 'ignore';
       if (header.height <= final.height || header.height > head + DEFERRED_HEIGHTS_MAX) return 'ignore';
       // Only validators propose blocks. A block of another node would take up a slot and be executed in vain.
       if (!isValidator(chain.final, header.proposer)) return 'ignore';

@@ -2,13 +2,14 @@
  * Warns while the time of the ledger is ahead of the clocks. Nothing else shows that: blocks become final as usual,
  * each dated 1 ms after the last, so nothing on the ledger expires.
  */
+import type { Params } from '../../consensus/core.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Log } from '../log/log.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
 
 /** Returns a function to call with the time of each final block. `now` is the network clock. */
 export function watchLedgerTime(
-  driftMs: Millis,
+  params: Pick<Params, 'driftMs'>,
   now: () => Millis,
   log: Pick<Log, 'info' | 'warn'>,
 ): (time: Millis) => void {
@@ -17,7 +18,7 @@ export function watchLedgerTime(
   return time => {
     const aheadMs = time - now();
     // The clocks of two validators may differ by twice the drift.
-    if (aheadMs > 2 * driftMs && shouldLog('ahead')) {
+    if (aheadMs > 2 * params.driftMs && shouldLog('ahead')) {
       hasWarned = true;
       log.warn(
         { code: 'LEDGER_TIME_AHEAD', aheadMs },

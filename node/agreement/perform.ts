@@ -48,9 +48,9 @@ export function createPerformer<M>(ports: AgreementPorts, parts: PerformParts<M>
    * Starts block sync. A height from a current validator is treated as proven. Another sender may be a validator of a
    * later set, or may have invented the height, so only its own node is asked for these blocks.
    */
-  function startSync({ height, from }: Extract<HostEffect<M>, { readonly type: 'sync' }>): void {
+  function startSync({ height, from, isClaim }: Extract<HostEffect<M>, { readonly type: 'sync' }>): void {
     const holders = nodesOf(network, from);
-    if (from.some(key => isValidator(chain.head, key))) {
+    if (!isClaim && from.some(key => isValidator(chain.head, key))) {
       sync.networkHeight.proven(height);
       sync.client.syncTo(height, holders);
     } else for (const peer of holders) sync.client.setPeerHeight(peer, height);

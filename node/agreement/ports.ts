@@ -13,6 +13,7 @@ import type { Log } from '../log/log.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { Verifier } from '../signatures/verifier.ts';
 import type { SignerPorts } from '../signer/signer.ts';
+import type { InForce } from '../state/in-force.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import type { StateVersions } from '../state/state-versions.ts';
 import type { Store } from '../storage/store.ts';
@@ -33,7 +34,9 @@ export interface BlockTimes {
 export interface AgreementPorts extends Pick<SignerPorts, 'signerAnswered'> {
   readonly home: Home;
   readonly networkId: Hash;
+  /** Its `spec` is that of the engine in genesis. */
   readonly module: CoreModule<unknown>;
+  readonly inForce: InForce;
   readonly store: Store;
   readonly chain: Chain;
   readonly cache: StateCache;

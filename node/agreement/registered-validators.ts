@@ -2,6 +2,7 @@
 
 import type { Config } from '../../consensus/core.ts';
 import type { BlockState } from '../../ledger/block-state.ts';
+import { type ChainConfig, configAfter } from '../../ledger/chain-config.ts';
 import { activeSet, type RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
@@ -26,4 +27,8 @@ export const otherValidators = (
 ): NodeId[] => validators.map(({ key }) => key).filter(key => key !== self);
 
 /** The engine's configuration for the height above a state. */
-export const configOf = ({ validators }: { readonly validators: Config['validators'] }): Config => ({ validators });
+export const configOf = (first: ChainConfig, state: BlockState): Config => ({
+  validators: state.validators,
+  params: configAfter(first, state).consensus,
+  epochs: state.voted.epochs,
+});

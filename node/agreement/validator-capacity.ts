@@ -1,3 +1,4 @@
+import type { Params } from '../../consensus/core.ts';
 import { highestReachedBy } from '../../consensus/quorum.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
@@ -9,10 +10,14 @@ import type { Peer } from '../network/ports.ts';
 const STATUS_REUSE_MS = 20;
 
 /**
- * Returns a function that lists the validators that have been `missing` for `afterMs`. A distant one is missing for
+ * Returns a function that lists the validators that have been `missing` for a view timeout. A distant one is missing for
  * moments, and a dishonest one that reads slowly must not become necessary for a quorum because of that.
  */
-export function trackAbsent(missing: () => readonly NodeId[], afterMs: Millis, now: () => Millis): () => NodeId[] {
+export function trackAbsent(
+  missing: () => readonly NodeId[],
+  params: Pick<Params, 'viewTimeoutMs'>,
+  now: () => Millis,
+): () => NodeId[] {
   let since = new Map<NodeId, Millis>();
   let readAt = Number.NEGATIVE_INFINITY;
   let absent: NodeId[] = [];
@@ -20,7 +25,7 @@ export function trackAbsent(missing: () => readonly NodeId[], afterMs: Millis, n
     if (now() - readAt < STATUS_REUSE_MS) return absent;
     readAt = now();
     since = new Map(missing().map(key => [key, since.get(key) ?? readAt]));
-    absent = [...since].flatMap(([key, at]) => (readAt - at >= afterMs ? key : []));
+    absent = [...since].flatMap(([key, at]) => (readAt - at >= params.viewTimeoutMs ? key : []));
     return absent;
   };
 }

@@ -5,6 +5,7 @@ import { engines } from '../../consensus/registry.ts';
 import type { Rules } from '../../ledger/admission.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import { createChain } from '../../ledger/chain.ts';
+import { epochOf } from '../../ledger/chain-config.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import type { ImportedState } from '../../ledger/genesis/imported-state.ts';
 import { verifyFinality } from '../../ledger/proof/succession.ts';
@@ -125,7 +126,8 @@ function createExecutor({ genesis, first, chain }: AuditStart, report: Report) {
 
   function checkCertificate({ id, header }: IdentifiedBlock, certificate: Certificate | null): void {
     if (rule === null) return;
-    const trusted = { validators: chain.final.validators, rule, successions: chain.rules.successions };
+    const { final, rules } = chain;
+    const trusted = { validators: final.validators, rule, epoch: epochOf(final), successions: rules.successions };
     const verdict = certificate && verifyFinality(header, id, certificate, trusted);
     if (verdict?.ok) return;
     if (verdict?.error.code === 'UNKNOWN_SUCCESSION') throw olderGenesis(header.height);

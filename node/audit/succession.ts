@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { decodeText } from '../../client/text/decode-text.ts';
 import { engines } from '../../consensus/registry.ts';
 import type { Chain } from '../../ledger/chain.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { executeBlock } from '../../ledger/execute.ts';
-import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { nextState } from '../../ledger/next-state.ts';
 import { activeSet, type RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import { succeed } from '../../ledger/system/validators/succeed.ts';
@@ -76,7 +76,7 @@ export async function makeSuccession({ home: path, keep, lost, sign }: Successio
     const chain = await resumeChain({ ...home.genesis, successions }, modules, store, cache, () => {}, loadImported);
     const { validators } = activeSet.get(chain.final.tree)!;
     const time = Math.max(Date.now(), chain.final.header.time + 1);
-    checkAge(home.genesis, chain, time);
+    checkAge(chain, time);
     const successors = selectValidators(validators, keep);
     const own = validators.find(validator => validator.key === home.validator?.self);
     if (own && !successors.includes(own)) throw leavesOwnValidatorOut(own.name);
@@ -96,9 +96,10 @@ export async function makeSuccession({ home: path, keep, lost, sign }: Successio
  * Throws NETWORK_RUNS if the last block is too recent. If the network still runs, a succession would cut this node off
  * from it.
  */
-function checkAge({ consensus: { params } }: Genesis, { final: { header } }: Chain, now: Millis): void {
+function checkAge({ rules, final }: Chain, now: Millis): void {
+  const { header } = final;
   const age = now - header.time;
-  const leastMs = STALL_HEARTBEATS * params.heartbeatMs;
+  const leastMs = STALL_HEARTBEATS * configAfter(rules, final).consensus.heartbeatMs;
   if (age >= leastMs) return;
   throw new FaultError({
     code: 'NETWORK_RUNS',

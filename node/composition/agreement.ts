@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { powerOf } from '../../consensus/quorum.ts';
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
-import type { CertificateRule } from '../../ledger/types/certificate.ts';
+import { type CertificateRule, quorumForEngine } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Height, PublicKey } from '../../ledger/types/ids.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
@@ -74,14 +74,13 @@ function setUpProposer(
     timer,
   }: { engine: Engine; held: HeldBlocks; peers: Peers; sync: Syncing; timer: BlockTimer },
 ): { miner: Miner; builder: Builder } {
-  const { home, module, chain, cache, pool, verifier, log, fatal } = ports;
-  const { params } = home.genesis.consensus;
+  const { home, inForce, chain, cache, pool, verifier, log, fatal } = ports;
+  const { params, rule } = inForce;
   const { network, exchange } = peers;
   const { signer, post, isStopped } = engine;
   const budget = createBuildBudget({
-    viewTimeoutMs: params.viewTimeoutMs,
-    roundTripMs: () =>
-      quorumRoundTripMs(chain.head.validators, module.spec.certificate, home.validator?.self ?? null, network.peers()),
+    params,
+    roundTripMs: () => quorumRoundTripMs(chain.head.validators, rule, home.validator?.self ?? null, network.peers()),
     async measureLag() {
       const { height } = chain.final.header;
       const validators = network.validatorPeers();
@@ -91,7 +90,7 @@ function setUpProposer(
   });
   const miner = createMiner();
   const builder = createBuilder({
-    module,
+    rule,
     params,
     signer,
     chain,
@@ -114,14 +113,9 @@ function setUpProposer(
 /** The parts refer to each other, so functions here use some before they are defined. None runs before the start. */
 function createParts(ports: AgreementPorts) {
   const { home, module, store, chain, pool, verifier, finalityWaiters, clock, log, fatal } = ports;
-  const { params } = home.genesis.consensus;
+  const { params, rule, limits } = ports.inForce;
   const held = createHeldBlocks();
-  const compacts = createCompactBlocks(
-    pool,
-    leaf => ports.intake.peerSignatures.find(leaf),
-    held.isWanted,
-    chain.rules.limits,
-  );
+  const compacts = createCompactBlocks(pool, leaf => ports.intake.peerSignatures.find(leaf), held.isWanted, limits);
   for (const block of store.recovered.pending) held.keep(block);
 
   const engine: Engine = createEngine(ports, held, {
@@ -136,7 +130,7 @@ function createParts(ports: AgreementPorts) {
       const { validators } = chain.head;
       const reached = peers.membership.reachedValidators(true);
       const power = powerOf(validators, key => key === home.validator?.self || reached.has(key));
-      return power >= chain.rules.quorum(totalPower(validators));
+      return power >= quorumForEngine(ports.inForce.spec().name)(totalPower(validators));
     },
     checkQuorum: () => peers.membership.probeValidators(),
   });
@@ -170,7 +164,6 @@ function createParts(ports: AgreementPorts) {
       sync.forkDetector.observe(peer, header);
     },
   });
-  const rule = module.spec.certificate;
   const readIndex = rule && setUpReadIndex(rule, { chain, engine, network, claimHeight: sync.claimHeight });
   const { miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer });
   const complete = createBlockCompletion({ request: network.request, held, compacts, incoming, fatal });
@@ -181,7 +174,7 @@ function createParts(ports: AgreementPorts) {
     () => workIn(pool, inLastBlock),
     work => post({ type: 'work', ...work }),
   );
-  const checkLedgerTime = watchLedgerTime(params.driftMs, clock.now, log);
+  const checkLedgerTime = watchLedgerTime(params, clock.now, log);
 
   /** The ledger has a new head: informs the engine and releases what older heights needed. */
   function applied(): void {
@@ -191,7 +184,7 @@ function createParts(ports: AgreementPorts) {
     pendingWork.report();
     held.prune(chain.final.header.height);
     compacts.prune(header.height);
-    post({ type: 'applied', head: id, header, config: configOf(chain.head) });
+    post({ type: 'applied', head: id, header, config: configOf(chain.rules, chain.head) });
     performer.retryOrphans();
   }
 
@@ -215,11 +208,11 @@ function createParts(ports: AgreementPorts) {
 }
 
 export function createAgreement(ports: AgreementPorts): Agreement {
-  const { home, module, chain, fatal } = ports;
+  const { home, inForce, chain, fatal } = ports;
   const { engine, peers, sync, incoming, miner, pendingWork, readIndex } = createParts(ports);
   const { network, membership, clockSync } = peers;
   const { networkHeight, forkDetector } = sync;
-  const absent = trackAbsent(engine.missing, home.genesis.consensus.params.viewTimeoutMs, () => performance.now());
+  const absent = trackAbsent(engine.missing, inForce.params, () => performance.now());
 
   return {
     network,
@@ -234,8 +227,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     polls: sync.polls,
     forkReason: forkDetector.reason,
     signerFault: () => engine.signer?.fault ?? null,
-    capacity: () =>
-      capacityOfValidators(chain.head.validators, absent(), module.spec.certificate, engine.self(), network.peers()),
+    capacity: () => capacityOfValidators(chain.head.validators, absent(), inForce.rule, engine.self(), network.peers()),
     transactionsArrived(transactions) {
       incoming.transactionsArrived(transactions);
       pendingWork.arrived(transactions.length);

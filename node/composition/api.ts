@@ -41,7 +41,7 @@ export function createApiPorts(context: Context, ledger: Ledger, consensus: Cons
     evidence: consensus.evidence.all,
     chain,
     store,
-    spec,
+    inForce: ledger.inForce,
     agreement,
     clock,
     overdueMs,

@@ -6,6 +6,7 @@ import type { Evidence } from '../../consensus/core.ts';
 import { createAdmissionContext } from '../../ledger/admission.ts';
 import type { FinalBlock } from '../../ledger/chain.ts';
 import { createMempool } from '../../ledger/mempool/mempool.ts';
+import { quorumForEngine } from '../../ledger/types/certificate.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Agreement } from '../agreement/agreement.ts';
 import { openEvidence } from '../agreement/evidence.ts';
@@ -36,9 +37,9 @@ export type Consensus = Awaited<ReturnType<typeof createConsensus>>;
 /** Creates, without starting it, all that turns transactions into final blocks. */
 export async function createConsensus(context: Context, ledger: Ledger, votesLost: boolean) {
   const { home, networkId, module, log, metrics, requestFaults, scheduler, onStop, restart, fatal } = context;
-  const { store, chain, cache, versions } = ledger;
-  const { params } = home.genesis.consensus;
-  const clock = createNetworkClock(params.driftMs, chain.rules.quorum, log);
+  const { store, chain, inForce, cache, versions } = ledger;
+  const { params } = inForce;
+  const clock = createNetworkClock(params, total => quorumForEngine(inForce.spec().name)(total), log);
   const { verifier, verificationPool } = await startVerifier(context);
   const transactions = createTransactionPath(context, ledger, {
     verifier,
@@ -55,6 +56,7 @@ export async function createConsensus(context: Context, ledger: Ledger, votesLos
     home,
     networkId,
     module,
+    inForce,
     store,
     chain,
     cache,
@@ -87,7 +89,7 @@ export async function createConsensus(context: Context, ledger: Ledger, votesLos
     chain,
     store,
     agreement,
-    spec: module.spec,
+    inForce,
     genesis: home.genesis,
     genesisId: networkId,
     waiters,
@@ -109,9 +111,8 @@ interface TransactionPathParts {
 }
 
 /** Creates the pool, the ways into it for clients and peers, and the ways out of it to other nodes. */
-function createTransactionPath(context: Context, { chain, store }: Ledger, parts: TransactionPathParts) {
+function createTransactionPath(context: Context, { chain, store, inForce }: Ledger, parts: TransactionPathParts) {
   const { home, metrics, scheduler, onStop, fatal } = context;
-  const { certificate } = context.module.spec;
   const { verifier, clock, agreement, isSyncing } = parts;
   const self = home.validator?.self ?? null;
   const now = (): Millis => agreement().now();
@@ -144,7 +145,9 @@ function createTransactionPath(context: Context, { chain, store }: Ledger, parts
     backlogMax: throughput.backlogMax,
     broadcast: bytes => batches.add(bytes),
     rejected: metrics.rejected,
-    trustsMembers: canTrustMembers(certificate),
+    get trustsMembers() {
+      return canTrustMembers(inForce.rule);
+    },
     isLeader: () => self !== null && agreement().status().leader === self,
     repeated: id => rebroadcast.noteRepeated(id),
   });
@@ -155,7 +158,7 @@ function createTransactionPath(context: Context, { chain, store }: Ledger, parts
     leaderConnectionAge() {
       const { leader } = agreement().status();
       const peer = validatorPeers().find(({ hello }) => hello.validator?.key === leader);
-      return peer && canTrustMembers(certificate) ? performance.now() - peer.since : null;
+      return peer && canTrustMembers(inForce.rule) ? performance.now() - peer.since : null;
     },
     verify: transactions => verifyPooled(pool, verifier, chain, transactions, 'peer'),
     publish: batch => agreement().network.rebroadcast(batch),

@@ -5,6 +5,7 @@ import { MIB, SNAPSHOT_AGE_MS_MAX } from '../limits.ts';
 import { watchDisk } from '../monitoring/disk-watch.ts';
 import { stateReader } from '../rpc/adapters.ts';
 import { indexesOf } from '../rpc/module-api.ts';
+import { inForceOn } from '../state/in-force.ts';
 import { type OpenStateIndex, openStateIndex, type StateIndex } from '../state/ordered/state-index.ts';
 import { applySuccessions, progressLog, resumeChain } from '../state/resume.ts';
 import { openStateCache } from '../state/state-cache.ts';
@@ -61,5 +62,5 @@ export async function openLedger(context: Context) {
   }
 
   const state = stateReader(versions, store, tokenNames, stateIndexes);
-  return { store, disk, cache, chain, versions, state, updateIndexes };
+  return { store, disk, cache, chain, inForce: inForceOn(chain), versions, state, updateIndexes };
 }

@@ -130,12 +130,14 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
       validator: engine.signer?.binding ?? null,
     }),
     validators: () => otherValidators(chain.head, engine.self() ?? undefined),
-    trustsValidators: canTrustMembers(ports.module.spec.certificate),
+    get trustsValidators() {
+      return canTrustMembers(ports.inForce.rule);
+    },
     areUnconnectedDown: bindings.areUnconnectedDown,
     peerGroupOf: key => peerGroupOf(chain.final, key),
     isListed: key => nodes.get(chain.final.tree, key) !== null,
     isLedgerStale: () =>
-      ports.clock.now() - chain.final.header.time > STALL_HEARTBEATS * genesis.consensus.params.heartbeatMs,
+      ports.clock.now() - chain.final.header.time > STALL_HEARTBEATS * ports.inForce.params.heartbeatMs,
     handlers: {
       gossip: (topic, bytes, from) => handleMessage(topic, bytes, from, 'anyone'),
       async direct(channel, bytes, from) {
@@ -169,7 +171,7 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
 /** Creates the network without starting it. */
 export function setUpPeers(ports: AgreementPorts, parts: PeerParts): Peers {
   const { home, chain, clock, log, fatal } = ports;
-  const { certificate: rule } = ports.module.spec;
+  const { rule, params } = ports.inForce;
   const { engine, sync } = parts;
   const self = home.validator?.self ?? null;
   const nodeKey = publicKeyOf(home.nodeKey);
@@ -216,7 +218,7 @@ export function setUpPeers(ports: AgreementPorts, parts: PeerParts): Peers {
     peers: clockPeersOf(network, fatal),
     clock,
     self,
-    params: home.genesis.consensus.params,
+    params,
     rule,
     validators: () => chain.final.validators,
   });

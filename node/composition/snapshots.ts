@@ -6,6 +6,7 @@
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
 import { assert } from '../../ledger/types/assert.ts';
+import { HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { AgreementPorts } from '../agreement/ports.ts';
@@ -111,7 +112,7 @@ export function snapshotFetcher(
       fetchSnapshot({
         genesis: trustedGenesis(genesis),
         rule,
-        limits: chain.rules.limits,
+        limits: { ...HIGHEST_BLOCK_LIMITS, windowMs: chain.rules.limits.windowMs },
         ...search,
         stage,
         request,

@@ -56,10 +56,10 @@ export interface SyncParts {
 
 /** Follows what peers claim. Only what a weak quorum of validators claims is believed. */
 function watchClaims(
-  { home, module, store, chain, clock, log }: AgreementPorts,
+  { inForce, store, chain, clock, log }: AgreementPorts,
   network: Network,
 ): Pick<Syncing, 'networkHeight' | 'forkDetector'> {
-  const { certificate: rule } = module.spec;
+  const { rule, params } = inForce;
   /** The validators of the member that runs the node `key`, if it is a validator's node. */
   const validatorsOfMember = (key: PublicKey): NodeId[] => {
     const node = nodes.get(chain.final.tree, key);
@@ -75,7 +75,9 @@ function watchClaims(
   const forkDetector = createForkDetector({
     chain,
     finalAt: height => (height === chain.final.header.height ? chain.final.id : (store.header(height)?.id ?? null)),
-    stalledMs: STALL_HEARTBEATS * home.genesis.consensus.params.heartbeatMs,
+    get stalledMs() {
+      return STALL_HEARTBEATS * params.heartbeatMs;
+    },
     now: clock.now,
     weakQuorumMax: connectedQuorumMax,
     namesOf: peers => validatorNames(chain.final, validatorsOf(peers)) || 'all connected observers',
@@ -85,14 +87,13 @@ function watchClaims(
 }
 
 export function setUpSync(ports: AgreementPorts, { network, outages, finality, engine, timer }: SyncParts): Syncing {
-  const { home, chain, log, fatal } = ports;
-  const { params } = home.genesis.consensus;
-  const { certificate: rule } = ports.module.spec;
+  const { chain, log, fatal } = ports;
+  const { rule, params, limits } = ports.inForce;
   const { networkHeight, forkDetector } = watchClaims(ports, network);
   const shouldLog = createLogThrottle();
   const importBlock = createBlockImport({
     chain,
-    rule,
+    rule: ports.module.spec.certificate,
     adopt: finality.adopt,
     scheduler: ports.scheduler,
     executed: timer.executed,
@@ -115,7 +116,7 @@ export function setUpSync(ports: AgreementPorts, { network, outages, finality, e
   const blockSync = createSyncClient({
     peers: () => network.peers().map(peer => peer.key),
     memberOf: peer => memberOfNode(chain.final.senders, chain.final.tree, peer),
-    limits: chain.rules.limits,
+    limits,
     request: network.request,
     height: () => chain.final.header.height,
     apply,

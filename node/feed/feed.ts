@@ -3,7 +3,9 @@
  * subscribe to it, so a network without them sends nothing. Each node that has such a peer publishes what it got in
  * another way (docs/decisions/dissemination.md).
  */
+
 import type { Chain } from '../../ledger/chain.ts';
+import { HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { byteViews, decode, decodeTrusted, encode, struct, type TypeOf, union } from '../../ledger/types/codec.ts';
@@ -37,7 +39,7 @@ const feedMessage = union({
 
 export interface FeedPorts {
   readonly network: Pick<Network, 'peers' | 'publish' | 'subscribe' | 'hasSubscribers'>;
-  readonly chain: Pick<Chain, 'final' | 'rules'>;
+  readonly chain: Pick<Chain, 'final'>;
   readonly store: Pick<Store, 'blockBytes' | 'certificate'>;
   readonly rule: CertificateRule | null;
   /** Whether this node is no validator, and lacks a connection with one that is up. */
@@ -67,7 +69,8 @@ function createBlockReceiver(
   { chain, importBlock, claimHeight }: FeedPorts,
   onImport: (height: Height | null) => void,
 ) {
-  const decoder = expectedCertifiedBlock(chain.rules.limits, () => true);
+  // A node that is behind does not know the limits of the block.
+  const decoder = expectedCertifiedBlock(HIGHEST_BLOCK_LIMITS, () => true);
   let previous: Promise<unknown> = Promise.resolve();
 
   async function apply(bytes: Bytes, from: PublicKey): Promise<Verdict> {

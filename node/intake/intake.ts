@@ -138,9 +138,10 @@ export class Intake {
     const [entry] = decodeBatch([bytes]);
     if (entry!.transaction === null) return err(malformed(entry!.error));
     const { transaction } = entry!;
-    const form = checkForm(rules, transaction);
+    const context = this.#ports.admissionContext();
+    const form = checkForm(rules, context, transaction);
     if (!form.ok) return err(refusalFault(form.error));
-    const { rulesVersion } = this.#ports.admissionContext();
+    const { rulesVersion } = context;
     const verdicts = await verifyTransactions(verifier, rules, [transaction], {
       priority: 'client',
       caller,

@@ -3,7 +3,9 @@
  * must be certain. An expired validity time alone is not enough: a block with an earlier time may still become final,
  * or this node may not have fetched it yet.
  */
+
 import { type AdmissionContext, checkAgainstState, type Rules, wasRecorded } from '../../ledger/admission.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
@@ -108,7 +110,7 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
       return ports.isSyncing()
         ? fault('SYNCING', `transaction ${id} may be in one of the blocks that this node has yet to fetch`)
         : fault('NOT_FINAL_YET', `transaction ${id} has expired, but a block with an earlier time may still record it`);
-    if (from > body.validUntil - rules.limits.offlineWindowMs)
+    if (from > body.validUntil - configAfter(rules, ports.admissionContext()).limits.offlineWindowMs)
       return fault('PRUNED', `this node has no blocks of the time in which transaction ${id} was valid`, {
         hint: 'ask a node that has these blocks for the outcome',
         data: { id, oldestTime: formatTimestamp(from) },

@@ -160,7 +160,7 @@ export class Pipeline {
       : { type: 'refused', refusal: sender.error };
     // Checking the form decodes the payloads. It is worth that only to admit, or to tell a client the first reason.
     if (decision !== null && (isFromPeer || (!sender.ok && sender.error.code === 'DUPLICATE'))) return decision;
-    const form = checkForm(rules, transaction);
+    const form = checkForm(rules, context, transaction);
     return form.ok ? decision : { type: 'refused', refusal: form.error };
   }
 

@@ -97,7 +97,6 @@ export function startClockSync<P extends object>(
   { peers, clock, self, params, rule, validators }: ClockSyncPorts<P>,
   { read, elapsed, timers }: Machine = THIS_MACHINE,
 ): ClockSync {
-  const { driftMs, viewTimeoutMs } = params;
   const systemOffset = (): number => read() - elapsed();
   let lastOffset = systemOffset();
   let readings = new WeakMap<P, Reading>();
@@ -113,11 +112,11 @@ export function startClockSync<P extends object>(
   function offsetOf(time: Millis, sentAt: Millis, previous: number | null): number | null {
     const roundTripMs = elapsed() - sentAt;
     const lowest = time - sentAt - roundTripMs;
-    if (roundTripMs <= driftMs) return lowest + roundTripMs / 2;
+    if (roundTripMs <= params.driftMs) return lowest + roundTripMs / 2;
     // The timeout does not ensure this: after a pause of this process, the answer can come first.
     if (roundTripMs > ROUND_TRIP_MS_MAX) return null;
     const fits = (offsetMs: number | null): boolean =>
-      offsetMs !== null && offsetMs >= lowest - driftMs && offsetMs <= lowest + roundTripMs + driftMs;
+      offsetMs !== null && offsetMs >= lowest - params.driftMs && offsetMs <= lowest + roundTripMs + params.driftMs;
     return [previous, systemOffset()].find(fits) ?? lowest;
   }
 
@@ -138,7 +137,7 @@ export function startClockSync<P extends object>(
 
   function sync(): void {
     if (stopped) return;
-    if (Math.abs(systemOffset() - lastOffset) > driftMs) readings = new WeakMap();
+    if (Math.abs(systemOffset() - lastOffset) > params.driftMs) readings = new WeakMap();
     lastOffset = systemOffset();
     const set = validators();
     // One node per validator: a validator with several nodes must not count several times.
@@ -171,7 +170,9 @@ export function startClockSync<P extends object>(
     if (!waiting?.isOverdue) return false;
     if (offsets.length > 0) return true;
     // Nobody else may ever run, so a node that decides alone waits only for an answer that may be on its way.
-    return decidesAlone && (connected.length === 0 || elapsed() - waiting.since > viewTimeoutMs + ROUND_TRIP_MS_MAX);
+    return (
+      decidesAlone && (connected.length === 0 || elapsed() - waiting.since > params.viewTimeoutMs + ROUND_TRIP_MS_MAX)
+    );
   }
 
   function poll(): void {
@@ -187,7 +188,7 @@ export function startClockSync<P extends object>(
       if (stopped) return;
       const engine = { start, since: elapsed(), isOverdue: false };
       waiting = engine;
-      cancelWait = timers.set(viewTimeoutMs, () => {
+      cancelWait = timers.set(params.viewTimeoutMs, () => {
         engine.isOverdue = true;
         sync();
       });

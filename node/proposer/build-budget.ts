@@ -3,6 +3,7 @@
  * the block, and does nothing while votes are on their way. So distant validators need larger blocks to be busy, but
  * the round must still end before its view times out (docs/decisions/block-size.md).
  */
+import type { Params } from '../../consensus/core.ts';
 import { highestReachedBy } from '../../consensus/quorum.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
@@ -55,7 +56,7 @@ export interface BuildBudget {
 }
 
 export interface BudgetPorts {
-  readonly viewTimeoutMs: Millis;
+  readonly params: Pick<Params, 'viewTimeoutMs'>;
   /** See {@link quorumRoundTripMs}. */
   roundTripMs(): Millis;
   /**
@@ -66,7 +67,7 @@ export interface BudgetPorts {
   measureLag(): Promise<number>;
 }
 
-export function createBuildBudget({ viewTimeoutMs, roundTripMs, measureLag }: BudgetPorts): BuildBudget {
+export function createBuildBudget({ params, roundTripMs, measureLag }: BudgetPorts): BuildBudget {
   let allowedMs = BUILD_MS_MIN;
   /** The block whose round is being timed. */
   let timed: { readonly height: Height; readonly since: Millis; readonly isFull: boolean } | null = null;
@@ -90,7 +91,7 @@ export function createBuildBudget({ viewTimeoutMs, roundTripMs, measureLag }: Bu
     finalised(height, at) {
       if (timed === null || height < timed.height) return;
       // Only a part of a round grows with the block, so this factor does not make the next one too long.
-      const toTarget = (ROUND_SHARE * viewTimeoutMs) / (at - timed.since);
+      const toTarget = (ROUND_SHARE * params.viewTimeoutMs) / (at - timed.since);
       allowedMs = bounded(bounded(allowedMs) * Math.min(toTarget, FACTOR_MAX[timed.isFull ? others : 'notFull']));
       timed = null;
       others = 'unknown';

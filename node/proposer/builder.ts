@@ -4,7 +4,8 @@
  * verifies those that this node has not verified yet. Each job ends with exactly one `built` event, unless it is
  * cancelled.
  */
-import type { CoreModule, Effect, Event, JobId, Params } from '../../consensus/core.ts';
+
+import type { Effect, Event, JobId, Params } from '../../consensus/core.ts';
 import {
   type BuildRequest,
   type BuiltBlock,
@@ -15,6 +16,7 @@ import {
 import type { Chain } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { BlockId, Millis } from '../../ledger/types/ids.ts';
 import { nextBlockTime } from '../clock.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
@@ -44,7 +46,7 @@ const POOL_POLL_MS = 10;
 type BuildEffect = Extract<Effect<never>, { type: 'build' }>;
 
 export interface BuilderPorts {
-  readonly module: Pick<CoreModule<unknown>, 'spec'>;
+  readonly rule: CertificateRule | null;
   readonly params: Params;
   /** null for an observer, which builds no blocks. */
   readonly signer: Pick<Signer, 'self'> | null;
@@ -76,15 +78,14 @@ export function createBuilder(ports: BuilderPorts): Builder {
   /** Jobs whose block is not complete yet. */
   const pending = new Set<JobId>();
   const shouldLog = createLogThrottle(PEER_LINES_MAX);
-  const { certificate } = ports.module.spec;
-  const trustsMembers = canTrustMembers(certificate);
+  const { rule: certificate } = ports;
 
   // Engines that tolerate only crashes keep one leader, which builds every block. Under the others each validator
   // builds and measures only its share of the blocks, so the members' quota is divided.
-  const builders = () => (trustsMembers ? 1 : chain.head.validators.length);
+  const builders = () => (canTrustMembers(certificate) ? 1 : chain.head.validators.length);
   const share = () => MEMBER_EXECUTION_SHARE / builders();
   const timer = createWorkTimer(cache);
-  const lateBlocks = createLateBlocks(params.viewTimeoutMs);
+  const lateBlocks = createLateBlocks(params);
   const memberTime = new MemberTime(chain, share, lateBlocks);
 
   /** `emptyFrom`: the time from which the block may be empty although transactions are waiting. */
@@ -124,7 +125,8 @@ export function createBuilder(ports: BuilderPorts): Builder {
         ports.executed(block.id, durationMs);
         budget.built(block.header.height, since, isFull);
         if (work) mine(job, block, work.target).catch(ports.fatal);
-        else if (trustsMembers && !block.transactions.every(transaction => pool.hasVerified(transaction)))
+        // Also under an engine without trust: the pool may have transactions from before it took over.
+        else if (!block.transactions.every(transaction => pool.hasVerified(transaction)))
           verifyBuilt(job, block, request).catch(ports.fatal);
         else answerBuilt(job, block);
       },

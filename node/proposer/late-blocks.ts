@@ -3,7 +3,8 @@
  * have used up the time of their members. In a network of one or two validators the same one builds again: it would
  * leave them out, and try them again in a short view at a later height, until they expire.
  */
-import type { BlockId, Millis } from '../../ledger/types/ids.ts';
+import type { Params } from '../../consensus/core.ts';
+import type { BlockId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { SelectionRule } from './selection.ts';
 
@@ -27,7 +28,7 @@ export interface LateBlocks {
   hasGivenUp(): boolean;
 }
 
-export function createLateBlocks(viewTimeoutMs: Millis): LateBlocks {
+export function createLateBlocks(params: Pick<Params, 'viewTimeoutMs'>): LateBlocks {
   /** The last slow block. `count`: how many there were on its parent. */
   let slow: { readonly parent: BlockId; readonly ids: readonly string[]; readonly count: number } | null = null;
   let repeated = new Set<string>();
@@ -37,7 +38,7 @@ export function createLateBlocks(viewTimeoutMs: Millis): LateBlocks {
       const count = slow?.count ?? 0;
       repeated = new Set(count <= REPEATS_MAX ? slow?.ids : []);
       const ids: string[] = [];
-      const slowAt = performance.now() + SLOW_SHARE * viewTimeoutMs;
+      const slowAt = performance.now() + SLOW_SHARE * params.viewTimeoutMs;
       return {
         choose: () => 'take',
         executed(transaction, result) {

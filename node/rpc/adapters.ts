@@ -3,11 +3,12 @@
  * All of them only read, except {@link Submitter}.
  */
 
-import type { CoreSpec, Evidence } from '../../consensus/core.ts';
+import type { Evidence } from '../../consensus/core.ts';
 import { finalityDepthOf } from '../../consensus/own-params.ts';
 import type { Rules } from '../../ledger/admission.ts';
 import type { BlockState } from '../../ledger/block-state.ts';
 import type { Chain } from '../../ledger/chain.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
 import { BlockExecution } from '../../ledger/execute.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { MEMPOOL_LIMITS } from '../../ledger/mempool/limits.ts';
@@ -29,6 +30,7 @@ import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
 import { chargedMs, createTimeShare } from '../proposer/member-time.ts';
 import { createWorkTimer } from '../proposer/work-timer.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
+import type { InForce } from '../state/in-force.ts';
 import type { OpenStateIndex, StateIndex } from '../state/ordered/state-index.ts';
 import { pastVersions } from '../state/past-versions.ts';
 import type { StateCache } from '../state/state-cache.ts';
@@ -43,7 +45,7 @@ export interface ChainPorts {
   readonly chain: Chain;
   readonly store: Store;
   readonly agreement: Pick<Agreement, 'blocksBehind'>;
-  readonly spec: CoreSpec;
+  readonly inForce: InForce;
   readonly genesis: Genesis;
   readonly genesisId: Hash;
   readonly waiters: FinalityWaiters;
@@ -59,7 +61,7 @@ export function chainReader({
   chain,
   store,
   agreement,
-  spec,
+  inForce,
   genesis,
   genesisId,
   waiters,
@@ -92,6 +94,8 @@ export function chainReader({
     },
     status() {
       const { head, final } = chain;
+      const spec = inForce.spec();
+      const { consensus, limits } = configAfter(chain.rules, head);
       return {
         chainId: final.header.chainId,
         genesisId,
@@ -106,8 +110,8 @@ export function chainReader({
         now: nextBlockTime(head, now),
         validators: final.validators.length,
         rulesVersion: final.rulesVersion,
-        driftMs: genesis.consensus.params.driftMs,
-        limits: genesis.limits,
+        driftMs: consensus.driftMs,
+        limits,
         successions: genesis.successions.map(({ height, block }) => ({ height, block })),
       };
     },
@@ -275,7 +279,7 @@ export interface NodeParts {
   readonly validator: { readonly self: NodeId } | null;
   readonly chain: Pick<Chain, 'final'>;
   readonly store: Pick<Store, 'writeWaitMs'>;
-  readonly spec: CoreSpec;
+  readonly inForce: Pick<InForce, 'rule'>;
   readonly agreement: Pick<
     Agreement,
     'status' | 'network' | 'membership' | 'standby' | 'heightOf' | 'forkReason' | 'signerFault'
@@ -290,7 +294,7 @@ export interface NodeParts {
 }
 
 export function nodeReader(parts: NodeParts): NodeReader {
-  const { nodeKey, validator, chain, spec, agreement, evidence, uncheckedSignatures, clock, overdueMs } = parts;
+  const { nodeKey, validator, chain, inForce, agreement, evidence, uncheckedSignatures, clock, overdueMs } = parts;
   const startedAt = clock.now();
   return {
     standby: agreement.standby,
@@ -320,7 +324,7 @@ export function nodeReader(parts: NodeParts): NodeReader {
         self: agreement.standby?.role === 'standby' ? null : (validator?.self ?? null),
         validators: chain.final.validators,
         registered: () => registeredValidators(chain.final),
-        rule: spec.certificate,
+        rule: inForce.rule,
         forkReason: agreement.forkReason(),
         signerFault: agreement.signerFault(),
         peers: agreement.network.peers().map(peer => peer.hello.validator?.key ?? null),

@@ -5,9 +5,11 @@
  * Under `raft` and `paxos` it guards only the acknowledgements, of which certificates consist. A vote in an election
  * does not name its candidate, so those are left to the node's own record, as they are with a key file.
  */
+
 import { judgeSigning as judgeStatement } from '../../consensus/bft/signing.ts';
 import { roundChangeBody } from '../../consensus/bft/statement.ts';
 import type { JudgeSigning } from '../../consensus/core.ts';
+import { MOVED_TAG } from '../../consensus/handover/messages.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { CRASH_ACK, voteBody } from '../../ledger/types/certificate.ts';
 import { type Codec, decode, type TypeOf } from '../../ledger/types/codec.ts';
@@ -31,7 +33,7 @@ const isAck = (payload: Bytes): boolean => tagOf(payload) === CRASH_ACK.tag;
 export const isOfCrashEngine = (payload: Bytes): boolean => isAck(payload) || CRASH_MESSAGE.test(tagOf(payload));
 
 export const judgeAnyEngine: JudgeSigning = (chainId, promises, payload) => {
-  if (!isAck(payload) && isOfCrashEngine(payload))
+  if (tagOf(payload) === MOVED_TAG || (!isAck(payload) && isOfCrashEngine(payload)))
     return taggedBody(tagOf(payload) as Tag, chainId, payload) === null ? FOREIGN : ok(promises);
   const judge = isAck(payload) ? judgeAck : judgeStatement;
   const alike = promises.filter(each => isAck(each) === isAck(payload));

@@ -28,8 +28,6 @@ export interface Signer {
 }
 
 export interface SignerPorts extends Pick<SigningQueuePorts, 'chainId'> {
-  /** Not read: the rules follow from each payload, as the engine can change while the signer is connected. */
-  readonly judgeSigning?: unknown;
   readonly self: NodeId;
   readonly key: SecretKey | SignerAddress;
   readonly nodeKey: SecretKey;

@@ -10,7 +10,9 @@ import {
   setHistory,
   toValidatorSet,
 } from '../../ledger/system/validators/active-set.ts';
+import { epochs } from '../../ledger/system/validators/voted.ts';
 import { type CertificateRule, isUnsigned } from '../../ledger/types/certificate.ts';
+import { epochAbove } from '../../ledger/types/epoch.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Hash, Height } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
@@ -116,7 +118,8 @@ export function certifiedEvidence(
       length: since.length,
       at(index) {
         const { height, before } = since[index]!;
-        return { ...finalHeader(height)!, deciders: setAfter(before), validators: setAfter(height) };
+        const epoch = epochAbove(epochs.get(versions.final) ?? [], height);
+        return { ...finalHeader(height)!, deciders: setAfter(before), validators: setAfter(height), epoch };
       },
     };
     const path = await scheduler.run('call', findSkippingPath(history, validators, target), waiter);

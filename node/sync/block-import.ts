@@ -5,6 +5,7 @@
  */
 
 import type { Chain } from '../../ledger/chain.ts';
+import { epochOf } from '../../ledger/chain-config.ts';
 import type { Crypto } from '../../ledger/crypto/port.ts';
 import { verifyFinality } from '../../ledger/proof/succession.ts';
 import { identifyBlock } from '../../ledger/transactions-root.ts';
@@ -31,7 +32,8 @@ export type ImportResult =
 
 /**
  * Verifies and executes the block that follows the final block. Yields regularly. The chain may change between two
- * steps, because consensus continues. `verifyEach` defaults to the crypto port's.
+ * steps, because consensus continues. `rule` is that of the engine in genesis. `verifyEach` defaults
+ * to the crypto port's.
  */
 export function* validateCertifiedBlock(
   chain: Chain,
@@ -47,7 +49,8 @@ export function* validateCertifiedBlock(
   const { id } = block.value;
   const { validators } = chain.final;
   const { successions } = chain.rules;
-  const certified = verifyFinality(header, id, certificate, { validators, rule, successions }, verifyEach);
+  const epoch = epochOf(chain.final);
+  const certified = verifyFinality(header, id, certificate, { validators, rule, epoch, successions }, verifyEach);
   if (!certified.ok)
     return certified.error.code === 'UNKNOWN_SUCCESSION' ? { verdict: 'bad', succession: id } : { verdict: 'bad' };
   const executed = yield* chain.validateInSteps(block.value);

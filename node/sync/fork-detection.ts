@@ -61,7 +61,7 @@ export interface ForkDetector {
 }
 
 export function createForkDetector(ports: ForkDetectorPorts): ForkDetector {
-  const { chain, finalAt, stalledMs, now, weakQuorumMax, namesOf, warn } = ports;
+  const { chain, finalAt, now, weakQuorumMax, namesOf, warn } = ports;
   /**
    * The claim of each peer. It is removed when the peer sends a block whose parent is this node's block at the disputed
    * height or above it.
@@ -82,7 +82,7 @@ export function createForkDetector(ports: ForkDetectorPorts): ForkDetector {
    * count: anyone can run them, and a node that still gets blocks does not need them.
    */
   const isPersistent = ({ since, last }: PeerClaim, { hello }: PeerIdentity): boolean =>
-    last - since >= stalledMs && chain.final.validators.some(validator => validator.key === hello.validator?.key);
+    last - since >= ports.stalledMs && chain.final.validators.some(validator => validator.key === hello.validator?.key);
 
   /**
    * Describes a claim if enough peers make it; null otherwise. `isStalled`: this node has not had a new block for
@@ -133,7 +133,7 @@ export function createForkDetector(ports: ForkDetectorPorts): ForkDetector {
     },
     reason() {
       if (claims.size === 0) return null;
-      const isStalled = now() - chain.final.header.time >= stalledMs;
+      const isStalled = now() - chain.final.header.time >= ports.stalledMs;
       return describe('a succession', isStalled) ?? describe('another block', isStalled);
     },
   };

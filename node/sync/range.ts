@@ -11,7 +11,9 @@
  * Nothing arrives during the first two round trips of a request. So the next range is requested as soon as a long
  * response has arrived in full, while its last blocks are still being applied (prefetch).
  */
+
 import { assert } from '../../ledger/types/assert.ts';
+import { HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
@@ -184,7 +186,8 @@ export function handleRangeBytes(
 
 export function handleRangeFrame(state: SyncState, range: Range, bytes: Bytes): void {
   stopWaiting(state, range.request);
-  const next = expectedCertifiedBlock(state.limits, ({ height }) => height === nextHeight(range));
+  // A block of the range may raise the limits for those after it.
+  const next = expectedCertifiedBlock(HIGHEST_BLOCK_LIMITS, ({ height }) => height === nextHeight(range));
   const decoded = range.delivered < range.count ? decode(next, bytes) : null;
   if (!decoded?.ok) {
     close(state, range, 'lied');

@@ -3,7 +3,9 @@
  * `node/membership/clock-sync.ts` are real. Questions and answers take as long as packets on their links, and may be
  * lost like them.
  */
+
 import type { Chain } from '../../ledger/chain.ts';
+import { quorumForEngine } from '../../ledger/types/certificate.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { createMonotonicClock, createNetworkClock } from '../../node/clock.ts';
 import { type ClockPeers, startClockSync } from '../../node/membership/clock-sync.ts';
@@ -26,7 +28,13 @@ export function startClocks(world: World, replica: Replica, chain: Chain, busyMs
   const { params, profile } = world;
   const read = (): Millis => readClock(replica.clock, world.now);
   const elapsed = (): Millis => world.now;
-  const clock = createNetworkClock(params.driftMs, chain.rules.quorum, { info() {}, warn() {} }, read, elapsed);
+  const clock = createNetworkClock(
+    params,
+    quorumForEngine(chain.rules.engine),
+    { info() {}, warn() {} },
+    read,
+    elapsed,
+  );
   const sync = startClockSync(
     {
       peers: peersOf(world, replica),

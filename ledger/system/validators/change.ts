@@ -3,13 +3,16 @@ import type { StateReader } from '../../state/overlay.ts';
 import { address } from '../../types/address.ts';
 import { compareText } from '../../types/bytes.ts';
 import { bool, struct, type TypeOf, union } from '../../types/codec.ts';
-import { publicKey } from '../../types/ids.ts';
+import { votableEngine } from '../../types/epoch.ts';
+import { height, publicKey } from '../../types/ids.ts';
 import { TOTAL_POWER_MAX, totalPower, VALIDATORS_MAX, type ValidatorSet } from '../../types/validator.ts';
 import { canVote, lacksNode, memberExists } from '../members/member.ts';
 import { tokenId } from '../tokens/token.ts';
 import { type ActiveSet, findValidator, power, type RegisteredValidator, registeredValidator } from './active-set.ts';
-import type { EtherChange } from './parameters.ts';
-import { type RulesChange, rulesVersionNumber } from './rules.ts';
+import { ENGINE_REFUSALS } from './engine-change.ts';
+import { PARAMETER_REFUSALS } from './parameter-change.ts';
+import { rulesVersionNumber } from './rules.ts';
+import { parameterValues } from './voted.ts';
 
 const firstChanges = {
   add: [0, registeredValidator],
@@ -24,16 +27,20 @@ export type FirstChange = TypeOf<typeof firstChange>;
 
 export const replacementFields = { key: publicKey, newKey: publicKey };
 export const etherFields = { token: tokenId };
+export const parameterFields = { values: parameterValues, from: height };
+export const engineFields = { engine: votableEngine };
 
-/** A change that validators vote on: of the validator set, of the administrators, of the rules, or of the ether. */
+/** A change that validators vote on. */
 export const change = union({
   ...firstChanges,
   replace: [5, struct(replacementFields)],
   ether: [6, struct(etherFields)],
+  parameters: [7, struct(parameterFields)],
+  engine: [8, struct(engineFields)],
 });
 export type Change = TypeOf<typeof change>;
 export type AdministratorChange = Extract<Change, { readonly type: 'administrator' }>;
-type SetChange = Exclude<Change, AdministratorChange | RulesChange | EtherChange>;
+export type SetChange = Extract<Change, { readonly key: unknown }>;
 
 /** Why a change can be impossible. Which of these apply, and in which order, depends on its type. */
 export const CHANGE_REFUSALS: readonly string[] = [
@@ -51,13 +58,27 @@ export const CHANGE_REFUSALS: readonly string[] = [
   'LAST_VALIDATOR',
   'TOO_MUCH_POWER',
   'MOVES_TOO_MUCH_POWER',
+  ...PARAMETER_REFUSALS,
+  ...ENGINE_REFUSALS,
 ];
 
-/** Returns the validator's key, the address of the account, the version of the rules, or `ether` and the token. */
-export function changeTarget(change: Change): string {
-  if (change.type === 'administrator') return change.account;
-  if (change.type === 'ether') return `ether/${change.token}`;
-  return change.type === 'rules' ? String(change.version) : change.key;
+/**
+ * Returns the validator's key, the address of the account, the version of the rules, `ether` and the token, or
+ * `network` and what it changes of that.
+ */
+export function changeTargets(change: Change): readonly string[] {
+  if (change.type === 'administrator') return [change.account];
+  if (change.type === 'ether') return [`ether/${change.token}`];
+  if (change.type === 'engine') return ['network/engine'];
+  if (change.type === 'parameters') return change.values.map(({ name }) => `network/${name}`);
+  return [change.type === 'rules' ? String(change.version) : change.key];
+}
+
+/** What the events of a proposal say about it, besides its type. */
+export function changeConcerns(change: Change): string {
+  if (change.type === 'engine') return change.engine;
+  if (change.type === 'parameters') return change.values.map(({ name, value }) => `${name}=${value}`).join(' ');
+  return changeTargets(change)[0]!;
 }
 
 function setAfterChange(

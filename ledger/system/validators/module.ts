@@ -1,20 +1,25 @@
 import { ledgerModule } from '../../module/module.ts';
 import { activeSet, setHistory } from './active-set.ts';
+import { activateParameters } from './parameter-change.ts';
 import { parameters } from './parameters.ts';
 import { changedAt, openProposals, proposals } from './proposal.ts';
 import { propose } from './propose.ts';
+import { proposeEngine } from './propose-engine.ts';
 import { proposeEther } from './propose-ether.ts';
+import { proposeParameters } from './propose-parameters.ts';
 import { proposeReplacement } from './propose-replacement.ts';
 import { adopted, genesisRules } from './rules.ts';
 import { succeed } from './succeed.ts';
 import { vote } from './vote.ts';
+import { epochs, schedule, votedValues } from './voted.ts';
 import { withdraw } from './withdraw.ts';
 
-/** Votes of the current validators on the validator set and on who administers the network. */
+/** Votes of the current validators on the validator set, on who administers the network, and on how it runs. */
 export const validators = ledgerModule({
   name: 'validators',
   uses: ['members', 'tokens', 'staking'],
-  operations: [propose, proposeReplacement, proposeEther, vote, withdraw, succeed],
+  operations: [propose, proposeReplacement, proposeEther, proposeParameters, proposeEngine, vote, withdraw, succeed],
+  openBlock: activateParameters,
   state: {
     'validators/set': {
       entry: activeSet,
@@ -27,7 +32,8 @@ export const validators = ledgerModule({
       entry: changedAt,
       text:
         "The height at which a vote last changed the target: a validator's `<public key>`, whether the account at " +
-        'an `<address>` administers the network, the rules to a `<version>`, or `ether/<symbol>`. For a `<member>`, ' +
+        'an `<address>` administers the network, the rules to a `<version>`, `ether/<symbol>`, `network/engine` or ' +
+        '`network/<parameter>`. For a `<member>`, ' +
         'the height at which an account of another member last changed who represents it.',
     },
     'validators/genesisRules': {
@@ -38,6 +44,18 @@ export const validators = ledgerModule({
       entry: parameters,
       text: 'The ether of contracts, the size of their code, and their number of block 0. Absent for none, 24,576 and 0.',
     },
+    'validators/values': {
+      entry: votedValues,
+      text: 'The values in force that votes have set instead of those of genesis, except the ones for contracts.',
+    },
+    'validators/schedule': {
+      entry: schedule,
+      text: 'The values that are decided, by the height from which they apply.',
+    },
+    'validators/epochs': {
+      entry: epochs,
+      text: 'Each engine that a vote has chosen, with the height of the last block of the engine before it.',
+    },
     'validators/rules': {
       entry: adopted,
       text: 'The version of the rules. Absent for version 1. Genesis writes it, too.',
@@ -47,6 +65,7 @@ export const validators = ledgerModule({
     'validators.changed': { proposal: 'hash', change: 'text', concerns: 'text' },
     'validators.leftOut': { validator: 'publicKey', name: 'text' },
     'validators.proposed': { proposal: 'hash', change: 'text', concerns: 'text' },
+    'validators.scheduled': { from: 'height' },
     'validators.voted': { proposal: 'hash', member: 'member', inFavour: 'number', needed: 'number' },
     'validators.voteWithdrawn': { proposal: 'hash', member: 'member' },
     'validators.withdrawn': { proposal: 'hash', member: 'member' },
@@ -59,13 +78,29 @@ export const validators = ledgerModule({
     ALREADY_PROPOSED: { text: 'the member has already proposed the same', concerns: 'the id of the open proposal' },
     NOTHING_TO_CHANGE: {
       text: 'there was nothing to change',
-      concerns: "the validator's key, or the address of the account",
+      concerns: "the validator's key, the address of the account, or the engine; nothing for parameters",
     },
     NOT_NEXT_VERSION: {
       text: "the ledger's rules change one version at a time, and never back",
       concerns: 'the next version of the rules',
     },
     ETHER_CHOSEN: { text: 'the network has an ether already, and keeps it', concerns: 'the symbol of that token' },
+    UNKNOWN_PARAMETER: { text: 'there is no such parameter', concerns: 'its name' },
+    PARAMETER_FIXED: { text: 'the parameter keeps the value that genesis gave it', concerns: 'its name' },
+    PARAMETER_OUT_OF_RANGE: {
+      text: 'the value is outside the range in which the network is sure to keep running',
+      concerns: '`⟨name⟩ from ⟨least⟩ to ⟨most⟩`, or `⟨name⟩ from ⟨least⟩ on` if it can only be raised',
+    },
+    PARAMETERS_CONFLICT: {
+      text: 'two values would not fit together, now or after a change that is scheduled; propose both at once',
+      concerns: '`⟨name⟩ needs ⟨name⟩ of at least ⟨value⟩`',
+    },
+    SCHEDULE_FULL: {
+      text: 'the maximum number of changes wait for their heights; name one of those heights, or none',
+      concerns: 'the maximum number',
+    },
+    ENGINE_FIXED: { text: 'a network can move only among raft, paxos and pbft', concerns: 'the engine in force' },
+    TOO_MANY_EPOCHS: { text: 'the engine was changed the maximum number of times', concerns: 'the maximum number' },
     ALREADY_VOTED: { text: 'the member had already voted', concerns: "the sender's member" },
     NOT_VOTED: { text: 'the member has not voted for the proposal', concerns: "the sender's member" },
     ALREADY_CHANGED: { text: 'the validators had already changed in this block', concerns: 'the height of this block' },

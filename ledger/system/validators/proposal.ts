@@ -15,7 +15,7 @@ import {
   timestamp,
 } from '../../types/ids.ts';
 import { VALIDATORS_MAX } from '../../types/validator.ts';
-import { type Change, change, changeTarget } from './change.ts';
+import { type Change, change, changeTargets } from './change.ts';
 
 /** Seven days: enough time for people to vote, but too short for a forgotten proposal to be accepted by surprise. */
 export const PROPOSAL_LIFETIME_MS = 7 * 24 * 60 * 60 * 1000;
@@ -62,7 +62,7 @@ export function findOpenProposal(state: StateReader, id: TransactionId, time: Mi
   const proposal = proposals.get(state, id);
   if (proposal === null || proposal.expires < time) return null;
   const { change, height } = proposal;
-  const concerned: string[] = [changeTarget(change)];
+  const concerned = [...changeTargets(change)];
   if (change.type === 'add') concerned.push(change.member);
   if (change.type === 'replace') concerned.push(change.newKey);
   return concerned.some(key => (changedAt.get(state, key) ?? 0) > height) ? null : proposal;

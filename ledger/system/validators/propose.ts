@@ -1,25 +1,30 @@
 import { type Context, type Outcome, operation, refuse } from '../../module/operation.ts';
-import type { StateReader } from '../../state/overlay.ts';
 import { struct } from '../../types/codec.ts';
 import { nodes } from '../members/network-node.ts';
 import { stakingParams } from '../staking/params.ts';
-import { activeSet, type RegisteredValidator } from './active-set.ts';
+import { activeSet } from './active-set.ts';
 import { administratorAfter } from './administrator.ts';
 import {
   CHANGE_REFUSALS,
   type Change,
-  changeTarget,
+  changeConcerns,
   type FirstChange,
   firstChange,
   validatorsAfter,
 } from './change.ts';
+import { checkEngineChange } from './engine-change.ts';
+import { scheduleAfter } from './parameter-change.ts';
 import { checkEtherChange } from './parameters.ts';
 import { addProposal, findOpenProposal, findSameProposal, PROPOSAL_LIFETIME_MS, type Proposal } from './proposal.ts';
 import { checkRulesChange } from './rules.ts';
 import { castVote, VOTE_REFUSALS } from './tally.ts';
 
 /** Refuses what the change would be refused for if it were made now. */
-function checkChange(state: StateReader, validators: readonly RegisteredValidator[], change: Change): Outcome {
+function checkChange(context: Context, change: Change): Outcome {
+  const { state } = context;
+  const { validators } = activeSet.get(state)!;
+  if (change.type === 'parameters') return scheduleAfter(context, change);
+  if (change.type === 'engine') return checkEngineChange(context, change);
   if (change.type === 'rules') return checkRulesChange(state, change);
   if (change.type === 'ether') return checkEtherChange(state, change);
   return change.type === 'administrator'
@@ -40,12 +45,12 @@ export function proposeChange(context: Context, change: Change): Outcome {
   if (same !== null) return refuse('ALREADY_PROPOSED', same);
   const newKey = change.type === 'replace' ? change.newKey : change.type === 'add' ? change.key : null;
   if (newKey !== null && nodes.get(state, newKey) !== null) return refuse('KEY_OF_NODE', newKey);
-  const outcome = checkChange(state, activeSet.get(state)!.validators, change);
+  const outcome = checkChange(context, change);
   if (!outcome.ok) return outcome;
   const expires = time + PROPOSAL_LIFETIME_MS;
   const proposal: Proposal = { change, proposer: sender.member, height, expires, votes: [] };
   if (!addProposal(state, transaction, proposal, time)) return refuse('TOO_MANY_PROPOSALS', sender.member);
-  emit('validators.proposed', { proposal: transaction, change: change.type, concerns: changeTarget(change) });
+  emit('validators.proposed', { proposal: transaction, change: change.type, concerns: changeConcerns(change) });
   return castVote(context, transaction, proposal);
 }
 

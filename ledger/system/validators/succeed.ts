@@ -1,5 +1,6 @@
 import { done, operation, refuse } from '../../module/operation.ts';
 import { compareText } from '../../types/bytes.ts';
+import { quorumForEngine } from '../../types/certificate.ts';
 import { ascending, struct } from '../../types/codec.ts';
 import { publicKey } from '../../types/ids.ts';
 import { isSuccessorSet } from '../../types/succession.ts';
@@ -21,14 +22,15 @@ export const succeed = operation({
     'UNKNOWN_VALIDATOR', // by key and name
     'QUORUM_LEFT', // the remaining validators have a quorum, so they can vote
   ],
-  apply({ state, sender, time, height, quorum, successors, emit }, { keep }) {
+  apply({ state, sender, time, height, config, successors, emit }, { keep }) {
     if (!isSuccessorSet(successors, keep)) return refuse('NO_SUCCESSION', String(height));
     if (!sender.roles.includes('validate')) return refuse('NOT_AUTHORISED', sender.address);
     const { validators } = activeSet.get(state)!;
     const stranger = successors.find(({ key, name }) => findValidator(validators, key)?.name !== name);
     if (stranger !== undefined) return refuse('UNKNOWN_VALIDATOR', stranger.key);
     const staying = validators.filter(validator => keep.includes(validator.key));
-    if (totalPower(staying) >= quorum(totalPower(validators))) return refuse('QUORUM_LEFT', String(staying.length));
+    const quorum = quorumForEngine(config.engine)(totalPower(validators));
+    if (totalPower(staying) >= quorum) return refuse('QUORUM_LEFT', String(staying.length));
     putActiveSet(state, { since: height, validators: staying });
     for (const { key, name } of validators) {
       if (keep.includes(key)) continue;

@@ -1,6 +1,7 @@
 import { type Context, done, type Outcome, refuse } from '../../module/operation.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { compareText } from '../../types/bytes.ts';
+import { quorumForEngine } from '../../types/certificate.ts';
 import type { MemberId, TransactionId } from '../../types/ids.ts';
 import { totalPower } from '../../types/validator.ts';
 import { dropNode, nodes } from '../members/network-node.ts';
@@ -10,7 +11,9 @@ import { putStake } from '../staking/power.ts';
 import { closeStake, stakes } from '../staking/stake.ts';
 import { type ActiveSet, activeSet, powerOf, putActiveSet } from './active-set.ts';
 import { setAdministrator } from './administrator.ts';
-import { CHANGE_REFUSALS, type Change, changeTarget, validatorsAfter } from './change.ts';
+import { CHANGE_REFUSALS, type Change, changeConcerns, changeTargets, validatorsAfter } from './change.ts';
+import { changeEngine, powerToMove } from './engine-change.ts';
+import { changeParameters } from './parameter-change.ts';
 import { changeEther } from './parameters.ts';
 import { changedAt, type Proposal, proposals, removeProposal } from './proposal.ts';
 import { changeRules } from './rules.ts';
@@ -27,12 +30,14 @@ export interface Tally {
  * Counts the votes of the members in `voted`. Members that have lost all their validators since they voted do not
  * count.
  */
-export function tallyOf(state: StateReader, quorum: Context['quorum'], voted: readonly MemberId[]): Tally {
+export function tallyOf(state: StateReader, engine: string, change: Change, voted: readonly MemberId[]): Tally {
   const { validators } = activeSet.get(state)!;
   // This also bounds the list by the size of the set, however many members came and went.
   const votes = voted.filter(member => hasValidator(state, member));
   const inFavour = powerOf(validators, each => votes.includes(each.member));
-  return { votes, inFavour, needed: quorum(totalPower(validators)) };
+  const total = totalPower(validators);
+  const needed = change.type === 'engine' ? powerToMove(engine, change.engine, total) : quorumForEngine(engine)(total);
+  return { votes, inFavour, needed };
 }
 
 /** What {@link castVote} refuses, in this order. */
@@ -52,24 +57,24 @@ export const VOTE_REFUSALS: readonly string[] = [
  * continue without a lost one can also remove it.
  */
 export function castVote(context: Context, id: TransactionId, proposal: Proposal): Outcome {
-  const { state, sender, quorum, emit } = context;
+  const { state, sender, config, emit } = context;
+  const { change } = proposal;
   const current = activeSet.get(state)!;
   if (powerOf(current.validators, each => each.member === sender.member) === 0)
     return refuse('NO_VOTING_POWER', sender.member);
   const voted = [...new Set([...proposal.votes, sender.member])].sort(compareText);
-  const { votes, inFavour, needed } = tallyOf(state, quorum, voted);
+  const { votes, inFavour, needed } = tallyOf(state, config.engine, change, voted);
   emit('validators.voted', { proposal: id, member: sender.member, inFavour: `${inFavour}`, needed: `${needed}` });
   if (inFavour < needed) {
     if (proposal.votes.includes(sender.member)) return refuse('ALREADY_VOTED', sender.member);
     proposals.set(state, { ...proposal, votes }, id);
     return done;
   }
-  const { change } = proposal;
   const outcome = applyChange(context, current, change);
   if (!outcome.ok) return outcome;
   removeProposal(state, id);
-  changedAt.set(state, context.height, changeTarget(change));
-  emit('validators.changed', { proposal: id, change: change.type, concerns: changeTarget(change) });
+  for (const target of changeTargets(change)) changedAt.set(state, context.height, target);
+  emit('validators.changed', { proposal: id, change: change.type, concerns: changeConcerns(change) });
   return done;
 }
 
@@ -77,6 +82,8 @@ function applyChange(context: Context, { since, validators }: ActiveSet, change:
   if (change.type === 'administrator') return setAdministrator(context, change);
   if (change.type === 'rules') return changeRules(context, change);
   if (change.type === 'ether') return changeEther(context, change);
+  if (change.type === 'parameters') return changeParameters(context, change);
+  if (change.type === 'engine') return changeEngine(context, change);
   const { state, time, height } = context;
   const staking = stakingParams.get(state);
   // With staking, votes can only remove validators. The removal counts towards the power that bonds move in this block,

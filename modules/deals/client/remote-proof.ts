@@ -2,12 +2,12 @@
 
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { blockId } from '../../../ledger/crypto/ids.ts';
-import { type Bundle, bundle, type SetChange, setChanges } from '../../../ledger/proof/bundle.ts';
-import { CHECKPOINTS_SINCE } from '../../../ledger/rules-version.ts';
-import { isUnsigned } from '../../../ledger/types/certificate.ts';
+import { type Bundle, bundle, type SetChange, type SetChangeProof, setChanges } from '../../../ledger/proof/bundle.ts';
+import { CHECKPOINTS_SINCE, CONFIG_VOTED } from '../../../ledger/rules-version.ts';
+import { CERTIFICATE_RULES, isUnsigned } from '../../../ledger/types/certificate.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { checkpoints, REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../rules/remote-ledgers.ts';
+import { areReadable, checkpoints, REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../rules/remote-ledgers.ts';
 
 /** Bytes of a transaction besides its proof: enough for the other fields and a dozen signatures. */
 const OVERHEAD_BYTES = 2 * 1024;
@@ -27,15 +27,24 @@ export interface FittedProof {
  * Returns a proof as the ledger of `recipient` can accept it: as it is, or from a checkpoint on. If a checkpoint is
  * missing there, returns that instead: record it and call this again. `whole` must have a bundle that decodes.
  *
- * Throws the fault of the node, or REMOTE_PROOF_TOO_LARGE.
+ * Throws the fault of the node, REMOTE_ENGINE_CHANGED or REMOTE_PROOF_TOO_LARGE.
  */
 export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<FittedProof> {
   const { chainId, rulesVersion, limits } = unwrap(await recipient.call('chain_getStatus', {}));
   const bytesMax = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax - OVERHEAD_BYTES);
   const { ledger, proof } = whole;
-  if (proof.length <= bytesMax) return { isCheckpoint: false, remote: whole };
   const decoded = decodeTrusted(bundle, proof);
-  const { segments, rest } = splitAtCheckpoints(decoded.changes, CHECKPOINT_SHARE * bytesMax);
+  if (!areReadable(decoded.changes, rulesVersion))
+    throw new FaultError({
+      code: 'REMOTE_ENGINE_CHANGED',
+      message: `${ledger} has changed its engine, and ${chainId} follows rules that cannot verify its proofs since`,
+      hint:
+        `try again once the validators of ${chainId} have adopted version ${CONFIG_VOTED} of the rules: ` +
+        'see "New rules" in docs/operations.md',
+      data: { ledger },
+    });
+  if (proof.length <= bytesMax) return { isCheckpoint: false, remote: whole };
+  const { segments, rest } = splitAtCheckpoints(decoded, CHECKPOINT_SHARE * bytesMax);
   const shortened = encode(bundle, { ...decoded, changes: rest });
   // With fewer signatures it may still fit.
   const limitBytes = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax);
@@ -64,19 +73,20 @@ export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<Fitt
  * Each segment ends with a checkpoint, with which the next one or the rest begins. The division does not depend on the
  * target, so that later proofs and other clients use the same checkpoints.
  */
-function splitAtCheckpoints<T extends SetChange>(
-  changes: readonly T[],
+function splitAtCheckpoints(
+  { engine, changes }: Bundle,
   intervalBytes: number,
-): { segments: T[][]; rest: T[] } {
-  const segments: T[][] = [];
-  let rest: T[] = [];
+): { segments: SetChangeProof[][]; rest: SetChangeProof[] } {
+  const { phase } = CERTIFICATE_RULES.get(engine)!;
+  const segments: SetChangeProof[][] = [];
+  let rest: SetChangeProof[] = [];
   let bytes = 0;
   for (const change of changes) {
     rest.push(change);
     bytes += encode(setChanges, [change]).length;
     if (bytes < intervalBytes) continue;
     segments.push(rest);
-    rest = [{ ...change, deciders: null, certificate: { ...change.certificate, view: 0, signatures: [] } }];
+    rest = [{ ...change, deciders: null, certificate: { ...change.certificate, view: 0, phase, signatures: [] } }];
     bytes = 0;
   }
   return { segments, rest };

@@ -5,7 +5,14 @@ import { isValidPath } from '../../../ledger/proof/certificate-chain.ts';
 import { CHECKPOINTS_SINCE } from '../../../ledger/rules-version.ts';
 import { CERTIFICATE_RULES } from '../../../ledger/types/certificate.ts';
 import { decode, struct } from '../../../ledger/types/codec.ts';
-import { checkpointKey, checkpoints, remoteLedgers, remoteProofFields, trustedFrom } from './remote-ledgers.ts';
+import {
+  areReadable,
+  checkpointKey,
+  checkpoints,
+  remoteLedgers,
+  remoteProofFields,
+  trustedFrom,
+} from './remote-ledgers.ts';
 
 /**
  * Verifies validator set changes of another ledger, and records the block of the last one as a checkpoint, with which
@@ -18,11 +25,11 @@ export const checkpoint = operation({
   verifiesSignatures: true,
   schema: struct(remoteProofFields),
   refusals: ['UNKNOWN_LEDGER', 'BAD_PROOF'],
-  apply({ state, emit }, { ledger, proof }) {
+  apply({ state, rulesVersion, emit }, { ledger, proof }) {
     const known = remoteLedgers.get(state, ledger);
     if (known === null) return refuse('UNKNOWN_LEDGER', ledger);
     const decoded = decode(setChanges, proof);
-    const changes = decoded.ok ? decoded.value : [];
+    const changes = decoded.ok && areReadable(decoded.value, rulesVersion) ? decoded.value : [];
     const trusted = trustedFrom(state, ledger, known, changes[0]);
     if (!isValidPath(changes, trusted, CERTIFICATE_RULES.get(known.engine)!)) return refuse('BAD_PROOF', ledger);
     const { header } = changes.at(-1)!;

@@ -8,7 +8,7 @@ import { bundle, type SetChange } from '../../../ledger/proof/bundle.ts';
 import { verifyProof } from '../../../ledger/proof/proof.ts';
 import type { TrustedGenesis } from '../../../ledger/proof/trusted-genesis.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
-import { CHECKPOINTS_SINCE } from '../../../ledger/rules-version.ts';
+import { CHECKPOINTS_SINCE, CONFIG_VOTED } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { toValidatorSet } from '../../../ledger/system/validators/active-set.ts';
 import { type Bytes, compareText } from '../../../ledger/types/bytes.ts';
@@ -150,6 +150,10 @@ export function trustedFrom(
   return { ...trusted, successions: [...known.successions, start].sort((a, b) => a.height - b.height) };
 }
 
+/** Whether this ledger's rules know all that these changes have: earlier releases cannot decode an epoch. */
+export const areReadable = (changes: readonly SetChange[], rulesVersion: number): boolean =>
+  rulesVersion >= CONFIG_VOTED || changes.every(({ epoch }) => epoch === null);
+
 export interface RemoteProof {
   readonly ledger: ChainId;
   readonly proof: Bytes;
@@ -168,8 +172,10 @@ export function provenClaim(
   { ledger, proof }: RemoteProof,
 ): Outcome<{ readonly value: VerifiedProof['claim'] }> {
   if (known === null) return refuse('UNKNOWN_LEDGER', ledger);
-  const decoded = rulesVersion >= CHECKPOINTS_SINCE ? decode(bundle, proof) : null;
-  const first = decoded?.ok ? decoded.value.changes[0] : undefined;
+  const decoded = decode(bundle, proof);
+  const changes = decoded.ok ? decoded.value.changes : [];
+  if (!areReadable(changes, rulesVersion)) return refuse('BAD_PROOF', ledger);
+  const first = rulesVersion >= CHECKPOINTS_SINCE ? changes[0] : undefined;
   const verified = verifyProof(proof, trustedFrom(state, ledger, known, first), { isStrict: true });
   return verified.ok ? { ok: true, value: verified.value.claim } : refuse('BAD_PROOF', ledger);
 }

@@ -6,7 +6,7 @@ import type { Change } from '../../../ledger/system/validators/change.ts';
 import { change } from '../../../ledger/system/validators/change.ts';
 import { findOpenProposal } from '../../../ledger/system/validators/proposal.ts';
 import { tallyOf } from '../../../ledger/system/validators/tally.ts';
-import { quorumForEngine } from '../../../ledger/types/certificate.ts';
+import { VOTABLE_ENGINES } from '../../../ledger/types/epoch.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import {
@@ -66,6 +66,12 @@ const changeObject = v.union([
   v.object({ type: v.literal('rules'), version: countNumber }),
   v.object({ type: v.literal('ether'), token: textLike('QRT') }),
   v.object({ type: v.literal('replace'), key: keyText, newKey: keyText }),
+  v.object({
+    type: v.literal('parameters'),
+    values: v.array(v.object({ name: textLike('limits.transactionBytesMax'), value: countNumber })),
+    from: heightNumber,
+  }),
+  v.object({ type: v.literal('engine'), engine: v.picklist(VOTABLE_ENGINES) }),
 ]);
 
 const proposalObject = named(
@@ -124,14 +130,13 @@ function listProposals(state: StateReader, chain: ChainReader): Method {
     handler(request, context) {
       return entriesPage(state, 'validators/proposal/', request, context, view => {
         const { engine, now } = chain.status();
-        const quorum = quorumForEngine(engine);
         // An overlay decodes the validator set once, not for each vote.
         const decoded = new Overlay(view);
         return id => {
           const proposal = findOpenProposal(view, id as TransactionId, now);
           if (proposal === null) return null;
           const { change, proposer, expires } = proposal;
-          const { votes, inFavour, needed } = tallyOf(decoded, quorum, proposal.votes);
+          const { votes, inFavour, needed } = tallyOf(decoded, engine, change, proposal.votes);
           return {
             id,
             change: presentChange(change),

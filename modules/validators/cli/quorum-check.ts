@@ -19,7 +19,7 @@ export const ANYWAY_OPTION = [
 type Change = ProposalState['change'];
 type NewValidator = Extract<Change, { readonly type: 'add' }>;
 type AnnouncedKeys = Pick<Peer, 'nodeKey' | 'validatorKey'>;
-export type SetChange = Exclude<Change, { readonly type: 'administrator' | 'rules' | 'ether' }>;
+export type SetChange = Extract<Change, { readonly key: string }>;
 
 /** Returns the validators after the change. */
 function validatorsAfter(validators: readonly ValidatorState[], change: SetChange): readonly ValidatorState[] {
@@ -67,7 +67,7 @@ async function checkKeyInUse(
  */
 export async function checkQuorumConnected({ rpc, chainInfo, output }: SigningContext, change: Change): Promise<void> {
   const { engine } = chainInfo;
-  if (change.type === 'administrator' || change.type === 'ether') return;
+  if (change.type !== 'rules' && !('key' in change)) return;
   // With proof of work anyone can make blocks, whoever is a validator.
   if (change.type !== 'rules' && !CERTIFICATE_RULES.has(engine)) return;
   const quorum = quorumForEngine(engine);

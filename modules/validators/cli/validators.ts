@@ -29,8 +29,11 @@ import type { Wallet } from '../../../client/wallet/wallet.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { RegisteredValidator } from '../../../ledger/system/validators/active-set.ts';
 import type { Change } from '../../../ledger/system/validators/change.ts';
+import { changeConcerns } from '../../../ledger/system/validators/change.ts';
 import { propose } from '../../../ledger/system/validators/propose.ts';
+import { proposeEngine } from '../../../ledger/system/validators/propose-engine.ts';
 import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts';
+import { proposeParameters } from '../../../ledger/system/validators/propose-parameters.ts';
 import { proposeReplacement } from '../../../ledger/system/validators/propose-replacement.ts';
 import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
@@ -185,6 +188,8 @@ function proposalRow(
     return [id, change.administers ? 'administrator' : 'no administrator', '-', '-', '-', change.account, ...rest];
   if (change.type === 'rules') return [id, `rules ${change.version}`, '-', '-', '-', '-', ...rest];
   if (change.type === 'ether') return [id, `ether ${change.token}`, '-', '-', '-', '-', ...rest];
+  if (change.type === 'parameters' || change.type === 'engine')
+    return [id, `${change.type} ${changeConcerns(change)}`, '-', '-', '-', '-', ...rest];
   const validator = change.type === 'add' ? change : validators.find(validator => validator.key === change.key);
   const { name = '-', member = '-', power = '-' } = validator ?? {};
   const shown = change.type === 'power' ? `${power} → ${change.power}` : power;
@@ -269,13 +274,15 @@ function sendChange(command: Command, options: SendOptions, change: Change): Pro
   return send(contextOf(command), options, async context => {
     if (isChecked(options)) await checkQuorumConnected(context, asListed(change));
     if (change.type === 'ether') return [operationOf(proposeEther, change)];
+    if (change.type === 'parameters') return [operationOf(proposeParameters, change)];
+    if (change.type === 'engine') return [operationOf(proposeEngine, change)];
     return [change.type === 'replace' ? operationOf(proposeReplacement, change) : operationOf(propose, { change })];
   });
 }
 
 /** Converts a change to the form in which nodes list it once it is proposed. */
 function asListed(change: Change): ProposalState['change'] {
-  if (change.type === 'administrator' || change.type === 'rules' || change.type === 'ether') return change;
+  if (!('key' in change)) return change;
   const key = publicKeyText(change.key);
   return change.type === 'replace' ? { ...change, key, newKey: publicKeyText(change.newKey) } : { ...change, key };
 }

@@ -27,6 +27,7 @@ import {
   transactionUrl,
   validatorLink,
 } from '../../../explorer/module.ts';
+import { changeConcerns } from '../../../ledger/system/validators/change.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 
 interface ProposalView {
@@ -122,6 +123,8 @@ export function changeWords(change: ProposalState['change'], names: Names): Html
   }
   if (change.type === 'rules') return html`that the network follows version ${change.version} of the rules`;
   if (change.type === 'ether') return html`that ${change.token} becomes the ether of contracts`;
+  if (change.type === 'engine') return html`that the network moves to the engine ${change.engine}`;
+  if (change.type === 'parameters') return html`that the network has ${changeConcerns(change)}`;
   const { type, key } = change;
   const validator = type !== 'add' || names.validators.has(key) ? validatorLink(names, key) : html`${change.name}`;
   if (type === 'remove') return html`that ${validator} is no longer a validator`;

@@ -44,7 +44,7 @@ import { resumeCall, runInTurn, runWork } from '../work.ts';
 
 const limitsObject = named(
   'Limits',
-  'The limits that genesis sets on transactions and blocks.',
+  'The limits on transactions and blocks that are in force.',
   v.object({
     blockTransactionsMax: countNumber,
     blockBytesMax: countNumber,

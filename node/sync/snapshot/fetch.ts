@@ -62,7 +62,7 @@ export const SNAPSHOT_STALLS_MAX = 16;
 export interface SnapshotFetchPorts {
   readonly genesis: TrustedGenesis;
   readonly rule: CertificateRule;
-  /** The limits in genesis. `windowMs` is the deduplication window: how long the ledger remembers transaction ids. */
+  /** What no block exceeds, and the deduplication window: how long the ledger remembers transaction ids. */
   readonly limits: BlockLimits & { readonly windowMs: Millis };
   readonly stage: SnapshotStage;
   /** Rejects if the disk is nearly full. */

@@ -1,0 +1,116 @@
+/** A vote on parameters: what it may set, and how its values come into force at their height. */
+
+import { type ChainConfig, withValues } from '../../chain-config.ts';
+import type { BlockContext, OpenBlock } from '../../module/module.ts';
+import { type Context, done, type Outcome, refuse } from '../../module/operation.ts';
+import { CONFIG_VOTED } from '../../rules-version.ts';
+import type { StateReader } from '../../state/overlay.ts';
+import { CERTIFICATE_RULES } from '../../types/certificate.ts';
+import type { Height } from '../../types/ids.ts';
+import { brokenRelation, PARAMETER_RANGES, type ParameterSections, parameterValue } from './parameter-ranges.ts';
+import { parameters, parametersOf } from './parameters.ts';
+import {
+  mergeValues,
+  type ParameterValue,
+  SCHEDULED_MAX,
+  type ScheduledValues,
+  schedule,
+  votedValues,
+} from './voted.ts';
+
+export interface ParameterChange {
+  readonly type: 'parameters';
+  readonly values: readonly ParameterValue[];
+  /** The first height with the values. If the vote is decided later than the block below, they follow that vote. */
+  readonly from: Height;
+}
+
+export const PARAMETER_REFUSALS: readonly string[] = [
+  'UNKNOWN_PARAMETER',
+  'PARAMETER_FIXED',
+  'PARAMETER_OUT_OF_RANGE',
+  'PARAMETERS_CONFLICT',
+  'SCHEDULE_FULL',
+];
+
+/** The value in force of each parameter. */
+export const sectionsOf = (state: StateReader, config: ChainConfig): ParameterSections => ({
+  ...config,
+  contracts: parametersOf(state),
+});
+
+function checkValue({ name, value }: ParameterValue, engine: string): Outcome {
+  // Proofs of work are verified with the times in genesis.
+  const isOfWork = name.startsWith('consensus.') && !CERTIFICATE_RULES.has(engine);
+  if (isOfWork || name === 'limits.windowMs') return refuse('PARAMETER_FIXED', name);
+  const range = PARAMETER_RANGES.get(name);
+  if (range === undefined) return refuse('UNKNOWN_PARAMETER', name);
+  const { min, max } = range;
+  return value >= min && value <= max ? done : refuse('PARAMETER_OUT_OF_RANGE', `${name} from ${min} to ${max}`);
+}
+
+function checkStep(before: ParameterSections, after: ParameterSections): Outcome {
+  // A node tells from this window whether an expired transaction can be in a block that it has deleted.
+  const { offlineWindowMs } = before.limits;
+  if (after.limits.offlineWindowMs < offlineWindowMs)
+    return refuse('PARAMETER_OUT_OF_RANGE', `limits.offlineWindowMs from ${offlineWindowMs} on`);
+  const broken = brokenRelation(after);
+  if (broken === null) return done;
+  const least = parameterValue(after, broken.smaller) + broken.margin;
+  return refuse('PARAMETERS_CONFLICT', `${broken.smaller} needs ${broken.larger} of at least ${least}`);
+}
+
+/** Returns the schedule with the change in it. The values must fit together at every height, with all that is decided. */
+export function scheduleAfter(
+  { state, height, config }: Context,
+  change: ParameterChange,
+): Outcome<{ readonly from: Height; readonly steps: readonly ScheduledValues[] }> {
+  const refusal = change.values.map(value => checkValue(value, config.engine)).find(outcome => !outcome.ok);
+  if (refusal !== undefined && !refusal.ok) return refusal;
+  const from = Math.max(change.from, height + 1);
+  const scheduled = schedule.get(state) ?? [];
+  const earlier = scheduled.filter(step => step.from <= from).flatMap(step => step.values);
+  const inForce = sectionsOf(state, config);
+  const replaced = withValues(inForce, earlier);
+  if (change.values.every(({ name, value }) => parameterValue(replaced, name) === value))
+    return refuse('NOTHING_TO_CHANGE');
+  const values = mergeValues(scheduled.find(step => step.from === from)?.values ?? [], change.values);
+  const steps = [...scheduled.filter(step => step.from !== from), { from, values }].sort((a, b) => a.from - b.from);
+  let before = inForce;
+  for (const step of steps) {
+    const after = withValues(before, step.values);
+    const outcome = checkStep(before, after);
+    if (!outcome.ok) return outcome;
+    before = after;
+  }
+  const waiting = steps.filter(step => step.from > height + 1).length;
+  return waiting > SCHEDULED_MAX ? refuse('SCHEDULE_FULL', String(SCHEDULED_MAX)) : { ok: true, from, steps };
+}
+
+export function changeParameters(context: Context, change: ParameterChange): Outcome {
+  const next = scheduleAfter(context, change);
+  if (!next.ok) return next;
+  schedule.set(context.state, next.steps);
+  context.emit('validators.scheduled', { from: String(next.from) });
+  return done;
+}
+
+const isOfContracts = ({ name }: ParameterValue): boolean => name.startsWith('contracts.');
+
+/** Puts the values of the next height in force. Only at the end of a block, so that none has two values of anything. */
+export function activateParameters({ state, height, rulesVersion }: BlockContext): OpenBlock | null {
+  if (rulesVersion < CONFIG_VOTED) return null;
+  return {
+    add() {},
+    close() {
+      const [due, ...later] = schedule.get(state) ?? [];
+      if (due?.from !== height + 1) return;
+      schedule.set(state, later.length === 0 ? null : later);
+      const others = due.values.filter(value => !isOfContracts(value));
+      if (others.length > 0) votedValues.set(state, mergeValues(votedValues.get(state) ?? [], others));
+      // Contracts run at past heights too, with nothing but the state.
+      if (others.length < due.values.length)
+        parameters.set(state, withValues({ contracts: parametersOf(state) }, due.values).contracts);
+    },
+  };
+}

@@ -1,0 +1,36 @@
+import type { CoreSpec, Params } from '../../consensus/core.ts';
+import { engines } from '../../consensus/registry.ts';
+import type { Chain } from '../../ledger/chain.ts';
+import { type ChainConfig, configAfter } from '../../ledger/chain-config.ts';
+import type { Limits } from '../../ledger/module/operation.ts';
+import type { CertificateRule } from '../../ledger/types/certificate.ts';
+
+/**
+ * What applies to the block above the head. Votes change it while the node runs, and these objects follow. So keep an
+ * object, never one of its fields.
+ */
+export interface InForce {
+  spec(): CoreSpec;
+  /** No vote changes whether this is null. */
+  readonly rule: CertificateRule | null;
+  readonly params: Params;
+  readonly limits: Limits;
+}
+
+/** Returns an object whose fields are always those of `current()`. */
+function following<T extends object>(current: () => T): T {
+  const keys = Object.keys(current()) as (keyof T)[];
+  const getters = keys.map(key => [key, { enumerable: true, get: () => current()[key] }]);
+  return Object.defineProperties({} as T, Object.fromEntries(getters));
+}
+
+export function inForceOn(chain: Pick<Chain, 'rules' | 'head'>): InForce {
+  const config = (): ChainConfig => configAfter(chain.rules, chain.head);
+  const spec = (): CoreSpec => engines.get(config().engine)!.spec;
+  return {
+    spec,
+    rule: spec().certificate && following(() => spec().certificate!),
+    params: following(() => config().consensus),
+    limits: following(() => config().limits),
+  };
+}
