@@ -30,7 +30,7 @@ function validatorsAfter(validators: readonly ValidatorState[], change: SetChang
   return validators.map(validator => (validator.key === change.key ? { ...validator, ...changed } : validator));
 }
 
-const powerOf = (validators: readonly ValidatorState[]) =>
+export const powerOf = (validators: readonly ValidatorState[]): number =>
   validators.reduce((sum, validator) => sum + validator.power, 0);
 
 /**

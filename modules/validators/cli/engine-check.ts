@@ -1,0 +1,92 @@
+/** Says what a network tolerates under another engine, and refuses a move after which it would stand still. */
+
+import { isChecked, type SigningContext } from '../../../cli/module.ts';
+import type { NodeInfo, Peer, ValidatorState } from '../../../client/api.ts';
+import { everyItem } from '../../../client/reading/pages.ts';
+import { toleratesLess } from '../../../ledger/system/validators/engine-change.ts';
+import { CERTIFICATE_RULES, quorumForEngine } from '../../../ledger/types/certificate.ts';
+import { isVotableEngine } from '../../../ledger/types/epoch.ts';
+import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { powerOf } from './quorum-check.ts';
+
+const isByzantine = (engine: string): boolean => CERTIFICATE_RULES.get(engine)?.faultModel === 'byzantine';
+
+/** The power without which the others are still a quorum. */
+const sparePower = (engine: string, total: number): number => total - quorumForEngine(engine)(total);
+
+function toleranceText(engine: string, total: number): string {
+  const spare = sparePower(engine, total);
+  if (spare === 0) return 'no crashed and no dishonest validator';
+  const power = `with a power of ${spare} of ${total}`;
+  return isByzantine(engine)
+    ? `crashed or dishonest validators ${power}`
+    : `crashed validators ${power}, and no dishonest one`;
+}
+
+function toleranceNotes(from: string, to: string, total: number): readonly string[] {
+  const notes = [
+    `now, under ${from}, the network tolerates ${toleranceText(from, total)}`,
+    `afterwards, under ${to}, it tolerates ${toleranceText(to, total)}`,
+  ];
+  if (toleratesLess(from, to))
+    notes.push(
+      `${to} tolerates less: one dishonest validator could make nodes disagree for good, ` +
+        'so this change needs the vote of every validator',
+    );
+  if (sparePower(to, total) < sparePower(from, total))
+    notes.push(
+      sparePower(to, total) === 0
+        ? `${to} tolerates fewer crashes: every validator will be needed for every block`
+        : `${to} tolerates fewer crashes: a block will need a power of ${quorumForEngine(to)(total)}`,
+    );
+  return notes;
+}
+
+function checkNoStandby({ standbyRole }: NodeInfo, engine: string): void {
+  if (standbyRole === undefined || isByzantine(engine)) return;
+  throw new FaultError({
+    code: 'STANDBY_PAIR',
+    message: `this node is the ${standbyRole} of a standby pair, which gets no signatures under ${engine}`,
+    hint:
+      'stop the standby, remove validator.standby from the configuration of the primary and restart it; ' +
+      'every other member with a pair has to do the same before it votes',
+  });
+}
+
+function checkQuorumVoting(
+  self: NodeInfo,
+  peers: readonly Peer[],
+  validators: readonly ValidatorState[],
+  engine: string,
+): void {
+  const { voting, missing } = self.consensus;
+  const connected = new Set([...(voting ? [self] : []), ...peers].map(node => node.validatorKey));
+  const isVoting = ({ key }: ValidatorState) => connected.has(key) && !missing.includes(key);
+  const needed = quorumForEngine(engine)(powerOf(validators));
+  const present = powerOf(validators.filter(isVoting));
+  if (present >= needed) return;
+  const away = validators.filter(validator => !isVoting(validator)).map(({ name, member }) => `${name} of ${member}`);
+  throw new FaultError({
+    code: 'QUORUM_AWAY',
+    message:
+      `this change could stop the network: under ${engine} a block needs a voting power of ${needed}, and the ` +
+      `validators that are connected to this node and vote have ${present}, itself included; the others: ` +
+      away.join(', '),
+    hint:
+      'start those first, and wait until quorate node status lists them; ' +
+      'if they vote and are connected to the others, give --anyway',
+  });
+}
+
+/** Throws STANDBY_PAIR and QUORUM_AWAY, unless --anyway is given. */
+export async function reviewEngineChange(context: SigningContext, engine: string): Promise<void> {
+  const { rpc, chainInfo, options, output } = context;
+  // The ledger refuses these.
+  if (!isVotableEngine(chainInfo.engine) || chainInfo.engine === engine) return;
+  const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
+  for (const note of toleranceNotes(chainInfo.engine, engine, powerOf(validators))) output.note(note);
+  if (!isChecked(options)) return;
+  const self = unwrap(await rpc.call('node_getInfo', {}));
+  checkNoStandby(self, engine);
+  checkQuorumVoting(self, unwrap(await everyItem(rpc, 'node_getPeers', {})), validators, engine);
+}
