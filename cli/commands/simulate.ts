@@ -17,6 +17,8 @@ import { SIMULATOR } from '../package-paths.ts';
 const SEED_MAX = 2 ** 32 - 1;
 const JOBS_MAX = 256;
 const ALL = 'all';
+/** Networks whose validators keep changing the engine by vote. */
+const HANDOVER = 'handover';
 
 /** What the simulator returns for the seeds of one engine. */
 interface Summary {
@@ -87,7 +89,7 @@ export function registerSimulate(program: Command): void {
   const simulate = program
     .command('simulate')
     .description('test an engine in a simulated network with crashes, partitions, lost disks and lying validators')
-    .option('--engine <name>', 'the engine, or all', ALL)
+    .option('--engine <name>', 'the engine, all, or handover for networks that change their engine by vote', ALL)
     .option('--seeds <n>', 'number of runs (default: 100, or 1 with --seed)', integer(1, SEED_MAX))
     .option('--seed <s>', 'the first seed', integer(0, SEED_MAX))
     .option('--jobs <n>', 'number of parallel runs (default: one per processor core)', integer(1, JOBS_MAX))
@@ -155,8 +157,11 @@ async function loadSimulator(url: URL): Promise<Simulator> {
 
 function enginesOf({ engineNames }: Simulator, wanted: string): readonly string[] {
   if (wanted === ALL) return engineNames;
-  if (engineNames.includes(wanted)) return [wanted];
-  throw usageError(`there is no engine ${JSON.stringify(wanted)}`, `one of ${[...engineNames, ALL].join(', ')}`);
+  if (wanted === HANDOVER || engineNames.includes(wanted)) return [wanted];
+  throw usageError(
+    `there is no engine ${JSON.stringify(wanted)}`,
+    `one of ${[...engineNames, HANDOVER, ALL].join(', ')}`,
+  );
 }
 
 /** With `hasSingles`, a fault can be one occurrence of its kind, such as `crash@15173:2`. */

@@ -1,8 +1,9 @@
 /** Runs a fault campaign for every engine of the registry, with the number of seeds that the engine's profile sets. */
+
 import { describe, expect, it } from 'vitest';
 import { LONG } from '../support/long.ts';
 import { engineNames, runCampaign, type Summary } from './campaign.ts';
-import { excessive, profileOf } from './engine-profiles.ts';
+import { excessive, HANDOVER, profileOf } from './engine-profiles.ts';
 import type { Outcome } from './outcome.ts';
 import { ddmin, regressions } from './shrink.ts';
 import { addOutcome, newTally } from './tally.ts';
@@ -13,12 +14,12 @@ const SUBMITTED_MIN = 100;
 /** Too few for the required coverage, and for the average numbers of messages. */
 const FEW_SEEDS = 15;
 
-describe.each(engineNames)('%s in the simulator', engine => {
+describe.each([...engineNames, HANDOVER])('%s in the simulator', engine => {
   const profile = profileOf(engine);
   const { seeds, faultMs, requiredCoverage } = profile;
 
   async function expectSafeAndLive(count: number): Promise<Summary> {
-    const summary = await runCampaign({ engine, first: 1, seeds: count, jobs: 1 });
+    const summary = await runCampaign({ engine, first: 1, seeds: count, jobs: count > 200 ? 2 : 1 });
     expect(summary.failure).toBeNull();
     expect(summary.submittedMin).toBeGreaterThanOrEqual(SUBMITTED_MIN * (faultMs / 60_000));
     return summary;
@@ -118,7 +119,7 @@ describe('a campaign', () => {
 });
 
 describe('recorded regressions', () => {
-  const recorded = regressions().filter(each => engineNames.includes(each.engine));
+  const recorded = regressions().filter(each => [...engineNames, HANDOVER].includes(each.engine));
 
   it('violate no invariant', () => {
     for (const { engine, seed, choices } of recorded) runTrial(engine, seed, { only: new Set(choices) });

@@ -1,7 +1,9 @@
 /** Invariants that hold after every event, whatever the faults. A violation throws and ends the run. */
+import { unwrap } from '../../consensus/handover/messages.ts';
 import type { GenesisBlock } from '../../ledger/genesis/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Certificate, type CertificateRule, votePayload } from '../../ledger/types/certificate.ts';
+import type { VotableEngine } from '../../ledger/types/epoch.ts';
 import type { BlockId, Height, NodeId } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import type { CertifiedBlock } from './disk.ts';
@@ -37,7 +39,9 @@ export type CoveragePoint =
   | 'reorganisation'
   | 'transactions returned to the mempool'
   | 'submitted again'
-  | 'transfer refused';
+  | 'transfer refused'
+  | `to ${VotableEngine}`
+  | 'last block of an engine lost';
 
 export interface Checks {
   /** The block that is final at each height, on all honest nodes. */
@@ -169,7 +173,7 @@ export function onSend(
   message: unknown,
   to: readonly NodeId[] | 'all',
 ): void {
-  const { type = 'message' } = message as { readonly type?: string };
+  const { type = 'message' } = unwrap(message).message as { readonly type?: string };
   checks.sent.set(type, (checks.sent.get(type) ?? 0) + 1);
   const point = profile.coverageOf(message);
   if (point !== null) recordCoverage(checks, point);

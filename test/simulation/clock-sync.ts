@@ -9,6 +9,7 @@ import { quorumForEngine } from '../../ledger/types/certificate.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { createMonotonicClock, createNetworkClock } from '../../node/clock.ts';
 import { type ClockPeers, startClockSync } from '../../node/membership/clock-sync.ts';
+import { inForceOn } from '../../node/state/in-force.ts';
 import { readClock } from './clock.ts';
 import { deliveries } from './network.ts';
 import { type Replica, type Runtime, scheduleOn, timersOf } from './replica.ts';
@@ -25,12 +26,12 @@ export interface Clocks {
 }
 
 export function startClocks(world: World, replica: Replica, chain: Chain, busyMs: Millis): Clocks {
-  const { params, profile } = world;
+  const { params } = world;
   const read = (): Millis => readClock(replica.clock, world.now);
   const elapsed = (): Millis => world.now;
   const clock = createNetworkClock(
     params,
-    quorumForEngine(chain.rules.engine),
+    total => quorumForEngine(inForceOn(chain).spec().name)(total),
     { info() {}, warn() {} },
     read,
     elapsed,
@@ -41,7 +42,7 @@ export function startClocks(world: World, replica: Replica, chain: Chain, busyMs
       clock,
       self: replica.key,
       params,
-      rule: profile.module.spec.certificate,
+      rule: inForceOn(chain).rule,
       validators: () => chain.final.validators,
     },
     { read, elapsed, timers: timersOf(world, replica) },

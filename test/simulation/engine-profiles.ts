@@ -2,10 +2,16 @@
  * What the simulator knows about each engine: the faults that it must tolerate, the statements that it may make only
  * once, and the coverage that a campaign must reach.
  */
+
 import type { CoreModule, OwnParams, Params } from '../../consensus/core.ts';
+import { withHandover } from '../../consensus/handover/core.ts';
+import { unwrap } from '../../consensus/handover/messages.ts';
 import { engines } from '../../consensus/registry.ts';
 import { assert } from '../../ledger/types/assert.ts';
+import { BYZANTINE_COMMIT, type CertificateRule } from '../../ledger/types/certificate.ts';
+import { type Epoch, VOTABLE_ENGINES } from '../../ledger/types/epoch.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
+import { judgeAnyEngine } from '../../node/signer/judgement.ts';
 import type { CoveragePoint } from './checks.ts';
 
 /**
@@ -22,6 +28,8 @@ export interface Statement {
 
 export interface Profile {
   readonly module: CoreModule<unknown>;
+  /** Of the engines that may run, the rule with the largest quorum. */
+  readonly strictestRule: CertificateRule | null;
   /** `byzantine`: validators with less than a third of the power may break the protocol. `crash`: nodes only crash. */
   readonly faultModel: 'byzantine' | 'crash';
   /**
@@ -269,12 +277,48 @@ export const excessive = ({ messagesPerBlockMax }: Profile, perBlock: Readonly<R
     .filter(([type, count]) => count > (messagesPerBlockMax[type] ?? MESSAGES_PER_BLOCK_MAX))
     .map(([type]) => type);
 
-export function profileOf(engine: string): Profile {
+/** The name of the networks whose validators keep changing the engine. */
+export const HANDOVER = 'handover';
+
+/** No validator is Byzantine: any of the engines may have to run. A statement binds within its epoch. */
+function handoverProfile(first: string): Profile {
+  const profile = profileOf(first);
+  const rulesIn = (epoch: Epoch | null): EngineRules => ENGINE_RULES.get(epoch?.engine ?? first)!;
+  return {
+    ...profile,
+    module: { ...withHandover(profile.module), judgeSigning: judgeAnyEngine },
+    strictestRule: BYZANTINE_COMMIT,
+    faultModel: 'crash',
+    isThreePhase: false,
+    shapes: [...CRASH_SHAPES.slice(1), ...BYZANTINE_SHAPES.slice(0, 2)],
+    faultMs: 30_000,
+    seeds: 2000,
+    messagesPerBlockMax: {},
+    heldMax: BFT.heldMax!,
+    digestBytesMax: BFT.digestBytesMax!,
+    statementOf(sent, to, from) {
+      const { epoch, message } = unwrap(sent);
+      const statement = rulesIn(epoch).statementOf(message, to, from);
+      return statement && { ...statement, slot: `${statement.slot} after ${epoch?.after ?? 0}` };
+    },
+    coverageOf: sent => rulesIn(unwrap(sent).epoch).coverageOf(unwrap(sent).message),
+    requiredCoverage: [
+      ...COMMON_COVERAGE,
+      ...(['view change', 'election', 'votes again after a wipe'] as const),
+      ...(['to raft', 'to paxos', 'to pbft', 'last block of an engine lost'] as const),
+    ],
+  };
+}
+
+/** The seed chooses the first engine of a {@link HANDOVER} network. */
+export function profileOf(engine: string, seed = 0): Profile {
+  if (engine === HANDOVER) return handoverProfile(VOTABLE_ENGINES[seed % VOTABLE_ENGINES.length]!);
   const module = engines.get(engine);
   assert(module, `unknown engine ${engine}`);
   const faultModel = module.spec.certificate?.faultModel ?? 'crash';
   return {
     module,
+    strictestRule: module.spec.certificate,
     faultModel,
     isThreePhase: false,
     canSurviveWipe: true,

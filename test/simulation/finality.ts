@@ -2,10 +2,13 @@
 
 import { createAdmissionContext } from '../../ledger/admission.ts';
 import type { Candidate } from '../../ledger/chain.ts';
+import { epochOf } from '../../ledger/chain-config.ts';
 import { recordedNames } from '../../ledger/mempool/mempool.ts';
 import { reinjectTransactions } from '../../ledger/mempool/reorg.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
+import { ruleIn } from '../../ledger/types/epoch.ts';
 import type { BlockId, Height } from '../../ledger/types/ids.ts';
+import { configOf } from '../../node/agreement/registered-validators.ts';
 import { onFinal, recordCoverage } from './checks.ts';
 import { blockAt } from './partitions.ts';
 import { validate } from './perform.ts';
@@ -43,7 +46,12 @@ export function finalise(
         time <= world.now + AHEAD_MS_MAX,
         () => `block ${height} is final, and dated ${time - world.now} ms ahead of the true time`,
       );
-      onFinal(world.checks, world.model, world.profile.module.spec.certificate, {
+      const epoch = epochOf(chain.final);
+      if (epoch?.after === height) {
+        if (!world.checks.decided.has(height)) recordCoverage(world.checks, `to ${epoch.engine}`);
+        world.onEngineChange(replica);
+      }
+      onFinal(world.checks, world.model, ruleIn(epochOf(previous), world.profile.module.spec.certificate), {
         parent: { id: previous.id, height: previous.header.height },
         validators: previous.validators,
         final: certified,
@@ -76,11 +84,11 @@ function reinject(world: World, replica: Replica, abandoned: readonly Candidate[
 
 function notifyApplied(world: World, replica: Replica): void {
   const { chain, held, orphans, core } = replica.runtime!;
-  const { id, header, validators } = chain.head;
+  const { id, header } = chain.head;
   notifyWork(replica);
   if (replica.runtime === null) return;
   held.prune(chain.final.header.height);
-  post(replica, { type: 'applied', head: id, header, config: { validators } });
+  post(replica, { type: 'applied', head: id, header, config: configOf(chain.rules, chain.head) });
   if (replica.runtime === null) return;
   if (replica.wiped && core.status().voting) {
     replica.wiped = false;

@@ -22,6 +22,7 @@ import { call } from '../../modules/evm/rules/call.ts';
 import { wordOf } from '../../modules/evm/rules/native/abi.ts';
 import { CHAIN_ID } from './stub-blocks.ts';
 import { keyOf, peerKeyOf, stubSign, stubVerify } from './stub-keys.ts';
+import type { WorldOptions } from './world.ts';
 
 export const TOKEN = 'COIN';
 /** Small, so that some transfers fail for lack of balance. */
@@ -43,6 +44,7 @@ interface Transfer {
 
 export interface LedgerModel {
   readonly genesis: Genesis;
+  readonly withContracts: boolean;
   readonly accounts: readonly Address[];
   /** All transactions that were submitted to any node; null for those that are not transfers. */
   readonly submitted: Map<TransactionId, Transfer | null>;
@@ -58,7 +60,7 @@ export function newLedgerModel(
   genesisTime: Millis,
   validators: ValidatorSet,
   organisations: number,
-  withContracts = false,
+  { withContracts = false, withLatestRules = withContracts }: Pick<WorldOptions, 'withContracts' | 'withLatestRules'>,
 ): LedgerModel {
   const accounts = Array.from({ length: organisations }, (_, i) => addressOf(account(i)));
   const genesis: Genesis = {
@@ -83,12 +85,12 @@ export function newLedgerModel(
       },
     ],
     staking: null,
-    rulesVersion: withContracts ? RULES_VERSION_MAX : 1,
+    rulesVersion: withLatestRules ? RULES_VERSION_MAX : 1,
     evm: null,
     successions: [],
   };
   const balances = new Map(accounts.map(each => [each, BALANCE]));
-  return { genesis, accounts, submitted: new Map(), recorded: new Set(), balances };
+  return { genesis, withContracts, accounts, submitted: new Map(), recorded: new Set(), balances };
 }
 
 const memberOf = (index: number): MemberId => `org${index}` as MemberId;
@@ -127,7 +129,7 @@ export function transferOf(model: LedgerModel, number: number, now: Millis): Ide
   const isOverdraft = number % OVERDRAFT_EVERY === OVERDRAFT_EVERY - 1;
   const amount = isOverdraft ? BALANCE * BigInt(accounts.length) + 1n : BigInt(1 + ((number * 31) % AMOUNT_MAX));
   const operations = [
-    ...(model.genesis.rulesVersion > 1 && number % CONTRACTS_EVERY === 0 ? contractCalls() : []),
+    ...(model.withContracts && number % CONTRACTS_EVERY === 0 ? contractCalls() : []),
     operationOf(transfer, { token: TOKEN, to, amount }),
   ];
   const transaction = transactionOf(model, sender, operations, number, now);

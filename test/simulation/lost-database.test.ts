@@ -1,7 +1,8 @@
 /** Operators repeatedly delete databases, in addition to all other faults. The logs stay, with the votes in them. */
+
 import { expect, it } from 'vitest';
 import { engineNames } from './campaign.ts';
-import { profileOf } from './engine-profiles.ts';
+import { HANDOVER, profileOf } from './engine-profiles.ts';
 import { deleteDatabase, start, tip } from './replica.ts';
 import { runTrial } from './trial.ts';
 import { schedule, type World } from './world.ts';
@@ -33,7 +34,7 @@ function deleteDatabases(world: World): () => number {
 }
 
 /** Engines without certificates give no guarantee for lost databases. */
-const enginesWithFinality = engineNames.filter(each => profileOf(each).module.spec.certificate !== null);
+const enginesWithFinality = [...engineNames, HANDOVER].filter(each => profileOf(each).module.spec.certificate !== null);
 
 it.each(enginesWithFinality)(
   '%s continues after databases are deleted, without contradicting earlier votes',

@@ -54,6 +54,29 @@ export function injectFaults(world: World, faultRates: FaultRates): void {
   }
 }
 
+/** The probability of each fault at each node that gets the last block of an engine, in thousandths. */
+const CHANGE_RATES = { crash: 150, partition: 100, 'power cut': 30, 'wiped disk': 50 } as const;
+/** Faults follow that block within this time, before and after the first votes of the next engine. */
+const CHANGE_MS_MAX = 80;
+
+/** Hits a node that has just got the last block of an engine, and may be the only one to have it. */
+export function injectAtChange(world: World, replica: Replica): void {
+  const { faultInjector, replicas } = world;
+  const draw = (bound: number): number => drawExtent(faultInjector, bound);
+  const injects = (fault: keyof typeof CHANGE_RATES): boolean =>
+    shouldInject(faultInjector, fault, CHANGE_RATES[fault], replica.slot);
+  if (injects('partition'))
+    separate(
+      world,
+      replicas.map(each => Number(each === replica)),
+      draw,
+    );
+  if (injects('crash'))
+    schedule(world, draw(CHANGE_MS_MAX), () => restartAfter(world, replica, 10 + draw(DOWN_MS_MAX)));
+  if (injects('power cut')) schedule(world, draw(CHANGE_MS_MAX), () => cutPower(world, draw));
+  if (injects('wiped disk')) schedule(world, draw(CHANGE_MS_MAX), () => loseDisk(world, draw, replica));
+}
+
 type FaultAction = (world: World, draw: (bound: number) => number) => void;
 
 const ACTIONS: ReadonlyMap<Fault, FaultAction> = new Map<Fault, FaultAction>([
@@ -84,8 +107,15 @@ const pickLink = (world: World, draw: (bound: number) => number): string =>
   linkKey(pickReplica(world, draw).slot, pickReplica(world, draw).slot);
 
 function partition(world: World, draw: (bound: number) => number): void {
+  separate(
+    world,
+    world.replicas.map(() => draw(2)),
+    draw,
+  );
+}
+
+function separate(world: World, sides: number[], draw: (bound: number) => number): void {
   const { network } = world;
-  const sides = world.replicas.map(() => draw(2));
   network.partition = sides;
   schedule(world, drawPartitionMs(world, draw, PARTITION_MS_MAX), () => {
     if (network.partition === sides) network.partition = null;
@@ -136,8 +166,7 @@ function crashLoop(world: World, draw: (bound: number) => number): void {
 }
 
 /** Wipes a disk, unless that would exceed the faults that the engine tolerates. */
-function loseDisk(world: World, draw: (bound: number) => number): void {
-  const replica = pickReplica(world, draw);
+function loseDisk(world: World, draw: (bound: number) => number, replica = pickReplica(world, draw)): void {
   if (!canLoseDisk(world, replica)) return;
   wipe(world, replica);
   schedule(world, 10 + draw(DOWN_MS_MAX), () => {
@@ -165,7 +194,7 @@ function damageLog(world: World, draw: (bound: number) => number): void {
 function canLoseDisk({ profile, replicas, genesis }: World, replica: Replica): boolean {
   if (replica.key === null) return true;
   const { validators } = genesis.state;
-  const rule = profile.module.spec.certificate;
+  const rule = profile.strictestRule;
   if (rule === null || !profile.canSurviveWipe) return false;
   const own = validators.find(each => each.key === replica.key)!.power;
   const total = totalPower(validators);

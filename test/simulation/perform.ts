@@ -1,10 +1,12 @@
 /** Executes the effects of an engine in a simulated node, as a real node does, with virtual delays. */
+
 import type { Event, Evidence } from '../../consensus/core.ts';
 import { sourceOf } from '../../ledger/build.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { BlockId, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import type { HostEffect } from '../../node/agreement/driver.ts';
+import { configOf } from '../../node/agreement/registered-validators.ts';
 import { BODY_FETCHES_MAX, BODY_WAIT_MS } from '../../node/limits.ts';
 import { onSend, onSign, recordCoverage } from './checks.ts';
 import { shouldInject } from './fault-injection.ts';
@@ -16,7 +18,7 @@ import type { Packet } from './packet.ts';
 import { networkTime, post, type Replica, receive, scheduleOn } from './replica.ts';
 import { CHAIN_ID } from './stub-blocks.ts';
 import { peerKeyOf, stubSign, stubVerify } from './stub-keys.ts';
-import { postSyncEvent, requestBlocks } from './sync.ts';
+import { postSyncEvent, requestBlocks, setPeerHeight } from './sync.ts';
 import { tamper } from './tamper.ts';
 import { assertInvariant, Violation } from './violation.ts';
 import { transmit, type World } from './world.ts';
@@ -53,11 +55,14 @@ export function perform(world: World, replica: Replica, effect: HostEffect<unkno
       break;
     }
     case 'sync':
-      postSyncEvent(world, replica, {
-        type: 'proven',
-        height: effect.height,
-        from: keysOf(world, replica, effect.from),
-      });
+      if (effect.isClaim)
+        for (const slot of slotsOf(world, replica, effect.from)) setPeerHeight(world, replica, slot, effect.height);
+      else
+        postSyncEvent(world, replica, {
+          type: 'proven',
+          height: effect.height,
+          from: keysOf(world, replica, effect.from),
+        });
       break;
     case 'adopt':
       finalise(world, replica, effect.head, effect.final, effect.certificate);
@@ -157,7 +162,7 @@ export function validate(world: World, replica: Replica, id: BlockId): void {
     post(replica, { type: 'validated', block: id, next });
   const known = chain.stateOf(id);
   if (known) {
-    postVerdict({ validators: known.validators });
+    postVerdict(configOf(chain.rules, known));
     return;
   }
   const block = held.get(id);
@@ -168,7 +173,7 @@ export function validate(world: World, replica: Replica, id: BlockId): void {
     return;
   }
   const verdict = chain.validate(block);
-  if (verdict.ok) postVerdict({ validators: verdict.value.validators });
+  if (verdict.ok) postVerdict(configOf(chain.rules, verdict.value));
   else if (verdict.error.code === 'UNKNOWN_PARENT') orphans.add(id);
   else postVerdict(null);
 }

@@ -6,6 +6,7 @@
 import type { ConsensusCore, Event } from '../../consensus/core.ts';
 import { createAdmissionContext } from '../../ledger/admission.ts';
 import type { Chain } from '../../ledger/chain.ts';
+import { epochOf } from '../../ledger/chain-config.ts';
 import { createMempool, type Mempool } from '../../ledger/mempool/mempool.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Header } from '../../ledger/types/header.ts';
@@ -13,6 +14,7 @@ import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { createDriver, type Driver } from '../../node/agreement/driver.ts';
 import { createHeldBlocks, type HeldBlocks } from '../../node/agreement/held-blocks.ts';
+import { configOf } from '../../node/agreement/registered-validators.ts';
 import { UNSOLICITED_HEIGHTS_MAX } from '../../node/limits.ts';
 import { isSameWork, NO_WORK, type Work, workIn } from '../../node/proposer/pending-work.ts';
 import type { Timers } from '../../node/scheduling/timers.ts';
@@ -167,13 +169,13 @@ export function start(world: World, replica: Replica): void {
   replica.runtime = runtime;
   const startEngine = (): void => {
     // Block sync may have moved the head meanwhile.
-    const { id, header, validators } = chain.head;
+    const { id, header } = chain.head;
     runtime.driver.start({
       records: new Map(store.logState.records),
       blocks: pending.filter(each => each.header.height > header.height).map(({ id, header }) => ({ id, header })),
       head: id,
       header,
-      config: { validators },
+      config: configOf(chain.rules, chain.head),
       votesLost,
       isNew,
     });
@@ -251,8 +253,10 @@ export function kill(world: World, replica: Replica): void {
 /** Simulates a power failure: unsynced data may be lost. */
 export function crash(world: World, replica: Replica): void {
   if (replica.runtime === null) return;
+  const after = epochOf(replica.runtime.chain.final)?.after ?? 0;
   loseUnsynced(world, replica);
   kill(world, replica);
+  if (tip(replica).height < after) recordCoverage(world.checks, 'last block of an engine lost');
 }
 
 /** Stops the node and erases its disk. */

@@ -2,6 +2,7 @@
  * Writes one run for people, as a sequence diagram in text: a column for each node, and a line for each message, each
  * new state of nodes and each fault.
  */
+import { unwrap } from '../../consensus/handover/messages.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import type { BlockId, Height } from '../../ledger/types/ids.ts';
 import { type Fault, faultOf } from './fault-injection.ts';
@@ -138,8 +139,8 @@ function describeChange(before: State, { phase, head, final }: State): string {
 function describePacket({ profile }: World, packet: Packet, nameOf: NameOf): string | null {
   if (packet.type === 'block') return `block ${nameOf(packet.block.id)}`;
   if (packet.type !== 'message') return null;
-  const message = decodeTrusted(profile.module.codec, packet.bytes) as { readonly type?: string };
-  const { type = 'message', ...fields } = message;
+  const { message } = unwrap(decodeTrusted(profile.module.codec, packet.bytes));
+  const { type = 'message', ...fields } = message as { readonly type?: string };
   return HIDDEN_MESSAGES.includes(type) ? null : `${type} ${describeFields(fields, nameOf)}`;
 }
 

@@ -3,6 +3,7 @@
  * the faults end for a core of the network, which has to make progress. Some runs end with a cold start. The seed also
  * determines which kinds of faults occur at all, so that rare combinations come up.
  */
+
 import { sha256Hex } from '#crypto';
 import type { CoreModule } from '../../consensus/core.ts';
 import { below, type Rng, rng } from '../../consensus/rng.ts';
@@ -11,7 +12,8 @@ import { totalPower } from '../../ledger/types/validator.ts';
 import { onHealed } from './checks.ts';
 import { drift, jump, steady } from './clock.ts';
 import { coldStart } from './cold-start.ts';
-import { type Profile, profileOf } from './engine-profiles.ts';
+import { changeEngines } from './engine-changes.ts';
+import { HANDOVER, type Profile, profileOf } from './engine-profiles.ts';
 import { drawExtent, drawNumber, type FaultInjector, newFaultInjector, shouldInject } from './fault-injection.ts';
 import { burst, isCaughtUp, newLoad } from './load.ts';
 import { drawFaultRates, injectFaults } from './nemesis.ts';
@@ -59,14 +61,16 @@ const SETTLE_MS = 2000;
 
 export function runTrial(engine: string, seed: number, options: TrialOptions = {}): Trial {
   const { only = null, injectBug = sound => sound, watch = () => {} } = options;
-  const profile = profileOf(engine);
+  const profile = profileOf(engine, seed);
+  const faultMs = options.faultMs ?? profile.faultMs;
   const draw = rng(BigInt(seed));
-  const world = drawWorld({ ...profile, module: injectBug(profile.module) }, seed, draw, only);
+  const world = drawWorld({ ...profile, module: injectBug(profile.module) }, seed, draw, only, engine === HANDOVER);
+  if (engine === HANDOVER) changeEngines(world, faultMs);
   watch(world);
   const faultRates = drawFaultRates(draw);
   const burstIntervalMs = BURST_INTERVALS_MS[below(draw, BURST_INTERVALS_MS.length)]!;
   startAll(world);
-  const end = world.now + (options.faultMs ?? world.profile.faultMs);
+  const end = world.now + faultMs;
   const load = newLoad();
   while (world.now < end || !isCaughtUp(world, load)) {
     // If no node accepted the transactions, clients retry soon.
@@ -106,7 +110,13 @@ function drawByzantine(injector: FaultInjector, powers: readonly number[]): numb
 
 const sum = (powers: readonly number[]): number => powers.reduce((a, b) => a + b, 0);
 
-function drawWorld(profile: Profile, seed: number, draw: Rng, only: ReadonlySet<string> | null): World {
+function drawWorld(
+  profile: Profile,
+  seed: number,
+  draw: Rng,
+  only: ReadonlySet<string> | null,
+  hasLatestRules: boolean,
+): World {
   const { shapes, faultModel, module } = profile;
   const powers = shapes[below(draw, shapes.length)]!;
   const observers = below(draw, 2);
@@ -119,7 +129,8 @@ function drawWorld(profile: Profile, seed: number, draw: Rng, only: ReadonlySet<
     seed,
     powers,
     observers,
-    withContracts: seed % 4 === 0,
+    withContracts: !hasLatestRules && seed % 4 === 0,
+    withLatestRules: hasLatestRules || seed % 4 === 0,
     faultInjector: injector,
     byzantine,
     twins,
@@ -234,6 +245,7 @@ function stopFaults(world: World): void {
   faults.equivocatePermille = 0;
   faults.invalidJustificationPermille = 0;
   world.onCrash = () => {};
+  world.onEngineChange = () => {};
   for (const replica of world.replicas) if (replica.byzantine) wake(replica);
 }
 
@@ -249,7 +261,7 @@ function canCrashOne(world: World): boolean {
   const { key } = lastValidator(world);
   const power = validators.find(each => each.key === key)?.power ?? 0;
   const total = totalPower(validators);
-  const rule = world.profile.module.spec.certificate;
+  const rule = world.profile.strictestRule;
   if (rule !== null && total - power < rule.quorum(total)) return false;
   return world.replicas.every(
     each => !each.byzantine && (each.key === null || each.runtime?.core.status().voting === true),

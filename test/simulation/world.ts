@@ -90,6 +90,8 @@ export interface World {
   readonly conflictingBlocks: Map<BlockId, BlockId>;
   /** Called when a crash of a replica was drawn, to execute it. */
   onCrash: (replica: Replica) => void;
+  /** Called when the last block of an engine has become final on a replica. */
+  onEngineChange: (replica: Replica) => void;
   /** Called with each packet that is sent, whether or not it arrives. */
   onPacketSent: (from: number, packet: Packet) => void;
   /** Follows the run for people; null if nobody watches. It must not change the world. */
@@ -119,8 +121,10 @@ export interface WorldOptions {
   readonly byzantine?: readonly number[];
   /** Indexes of validators that run twice under the same key. They are Byzantine too. */
   readonly twins?: readonly number[];
-  /** Whether the ledger follows the latest rules, and the load calls contracts. */
+  /** Whether the load calls contracts. */
   readonly withContracts?: boolean;
+  /** By default only a ledger with contracts follows the latest rules. */
+  readonly withLatestRules?: boolean;
   readonly params?: Partial<Params>;
   /** Indexes of the validators in genesis; all by default. */
   readonly initialValidators?: readonly number[];
@@ -144,7 +148,7 @@ export function newWorld(options: WorldOptions): World {
     STARTED_AT - 1,
     validators,
     powers.length,
-    options.withContracts,
+    options,
   );
   const genesis = genesisBlock(model.genesis);
   const world: World = {
@@ -182,6 +186,7 @@ export function newWorld(options: WorldOptions): World {
       invalidJustificationPermille: 0,
     },
     onCrash: () => {},
+    onEngineChange: () => {},
     onPacketSent: () => {},
     observer: null,
     clockSync: null,

@@ -166,6 +166,7 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
         parent: header,
         certificate: certify(block.header, deciders),
         deciders,
+        epoch: null,
         validators: chain.final.validators,
       });
     for (const key of changes.keys()) keys.add(key);

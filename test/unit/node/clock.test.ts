@@ -98,7 +98,7 @@ describe('the network clock', () => {
     const record = (fields: object, message: string) => logged.push(`${message} ${JSON.stringify(fields)}`);
     const true0 = 1_000_000;
     const clock = createNetworkClock(
-      500,
+      { driftMs: 500 },
       quorum,
       { info: record, warn: record },
       () => true0 + at.elapsed + at.off,
@@ -150,7 +150,7 @@ describe('the network clock', () => {
 
   it('weights clocks by voting power, not by number of validators', () => {
     const clock = createNetworkClock(
-      500,
+      { driftMs: 500 },
       byzantineQuorum,
       { info() {}, warn() {} },
       () => 0,

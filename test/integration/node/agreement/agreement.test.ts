@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 import { createNetwork } from '../../../../cli/network/create.ts';
+import { withHandover } from '../../../../consensus/handover/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { genesisId } from '../../../../ledger/genesis/genesis.ts';
@@ -20,6 +21,7 @@ import { createFinalityWaiters } from '../../../../node/intake/finality-waiters.
 import { createLog } from '../../../../node/log/log.ts';
 import * as network from '../../../../node/network/network.ts';
 import { createVerifier } from '../../../../node/signatures/verifier.ts';
+import { inForceOn } from '../../../../node/state/in-force.ts';
 import { resumeChain } from '../../../../node/state/resume.ts';
 import { openStateCache } from '../../../../node/state/state-cache.ts';
 import { stateVersions } from '../../../../node/state/state-versions.ts';
@@ -62,7 +64,8 @@ async function createValidator(name: string, validators: number, ports: Partial<
     cache,
     pool,
     fatal,
-    module: engines.get(engine)!,
+    module: withHandover(engines.get(engine)!),
+    inForce: inForceOn(chain),
     versions: stateVersions(chain, store, testScheduler()),
     scheduler: testScheduler(),
     verifier: createVerifier(),
@@ -71,7 +74,7 @@ async function createValidator(name: string, validators: number, ports: Partial<
     seed: 1n,
     signerAnswered() {},
     votesLost: false,
-    clock: createNetworkClock(500, crashQuorum, createLog({ level: 'silent' })),
+    clock: createNetworkClock({ driftMs: 500 }, crashQuorum, createLog({ level: 'silent' })),
     intake: {
       takeBatch: async () => 'ignore',
       peerSignatures: { find: () => null, isVerified: () => true, markVerified() {} },
@@ -171,7 +174,7 @@ it('the engine can persist a final block until it is told that the block is appl
 it('the engine’s clock starts at the network’s time, although it was read while the machine’s was an hour ahead', async () => {
   const hourMs = 3_600_000;
   const log = createLog({ level: 'silent' });
-  const clock = createNetworkClock(500, crashQuorum, log, () => Date.now() + hourMs);
+  const clock = createNetworkClock({ driftMs: 500 }, crashQuorum, log, () => Date.now() + hourMs);
   const { agreement, chain, stop } = await createValidator('clock', 4, { clock });
   await agreement.start();
   expect(agreement.now()).toBeLessThan(chain.head.header.time + hourMs);
@@ -218,7 +221,12 @@ it('a miner whose clock is set back continues', async () => {
   const fatal = (error: unknown) => {
     fault = error;
   };
-  const clock = createNetworkClock(500, crashQuorum, createLog({ level: 'silent' }), () => Date.now() - setBackMs);
+  const clock = createNetworkClock(
+    { driftMs: 500 },
+    crashQuorum,
+    createLog({ level: 'silent' }),
+    () => Date.now() - setBackMs,
+  );
   const { agreement, chain, submit, stop } = await createValidator('miner', 1, { clock, fatal }, 'pow');
   await agreement.start();
   submit();

@@ -1,7 +1,6 @@
 /** Tests the kv methods of the API over a ledger that executes transactions and a store with its blocks. */
 
 import { expect, test } from 'vitest';
-import { engines } from '../../../../consensus/registry.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { createChain } from '../../../../ledger/chain.ts';
 import { genesisBlock } from '../../../../ledger/genesis/block.ts';
@@ -17,6 +16,7 @@ import { createFinalityWaiters } from '../../../../node/intake/finality-waiters.
 import { chainReader, stateReader } from '../../../../node/rpc/adapters.ts';
 import { accountMethods } from '../../../../node/rpc/methods/account.ts';
 import { presentTransaction } from '../../../../node/rpc/presentation.ts';
+import { inForceOn } from '../../../../node/state/in-force.ts';
 import type { StateVersions } from '../../../../node/state/state-versions.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
@@ -77,7 +77,7 @@ async function ledger(blocks = BLOCKS) {
     genesisId: GENESIS,
     waiters: createFinalityWaiters(1),
     agreement: { blocksBehind: () => expect.unreachable('a read must not look at every peer') },
-    spec: engines.get('pbft')!.spec,
+    inForce: inForceOn(chain),
     now: Date.now,
   });
   const state = stateReader(versions, store, {} as never, new Map());

@@ -13,7 +13,6 @@ import { registerPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId, MemberId, TransactionId } from '../../../../ledger/types/ids.ts';
-import { byzantineQuorum } from '../../../../ledger/types/validator.ts';
 import { admit, retract } from '../../../../modules/supply/rules/admit.ts';
 import { capture, captureOrFlag } from '../../../../modules/supply/rules/capture.ts';
 import { splitDocument } from '../../../../modules/supply/rules/epcis/document.ts';
@@ -111,7 +110,7 @@ export function createSupplyLedger(
       transaction,
       limits: { eventBytesMax } as Context['limits'],
       chainId: 'supply' as ChainId,
-      quorum: byzantineQuorum,
+      config: {} as Context['config'],
       rulesVersion: version,
       successors: [],
       emit: (kind, attributes) => emitted.push({ kind, attributes }),

@@ -33,6 +33,7 @@ import {
   votePayload,
 } from '../../../../ledger/types/certificate.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
+import { type Epoch, epochAbove, ruleIn } from '../../../../ledger/types/epoch.ts';
 import type { Header } from '../../../../ledger/types/header.ts';
 import type { ChainId, Hash, NodeId } from '../../../../ledger/types/ids.ts';
 import { type Receipt, receipt } from '../../../../ledger/types/receipt.ts';
@@ -118,6 +119,8 @@ export interface ChainOptions {
   readonly changes?: ReadonlyMap<number, ValidatorSet>;
   readonly engine?: string;
   readonly rule?: CertificateRule;
+  /** Changes of the engine. Each height must be in `changes`, too. */
+  readonly epochs?: readonly Epoch[];
   /** Selects the signatures that a node has collected. By default all of them. */
   readonly collected?: (certificate: Certificate, validators: ValidatorSet) => Certificate;
 }
@@ -134,6 +137,7 @@ export function makeChain({
   changes = new Map(),
   engine = 'pbft',
   rule = BYZANTINE_COMMIT,
+  epochs = [],
   collected = certificate => certificate,
 }: ChainOptions): Chain {
   const chainId = name as ChainId;
@@ -185,9 +189,9 @@ export function makeChain({
       receiptsRoot: productRoot(receipts.map(each => encode(receipt, each))),
       stateRoot: treeRoot(tree),
       historyRoot: frontierRoot(history),
-      nextValidatorsHash: validatorSetHash(chainId, next),
+      nextValidatorsHash: validatorSetHash(chainId, next, epochAbove(epochs, height)),
     };
-    const certificate = collected(certify(header, inForce, 0, rule), inForce);
+    const certificate = collected(certify(header, inForce, 0, ruleIn(epochAbove(epochs, height - 1), rule)), inForce);
     const block = { header, parent, certificate, transactions, receipts, tree };
     blocks.push(block);
     leaves.push(historyLeaf(blockId(header)));
@@ -215,6 +219,7 @@ export function makeChain({
           ...finals.get(at)!,
           deciders: before === undefined ? validators : changes.get(before)!,
           validators: changes.get(at)!,
+          epoch: epochAbove(epochs, at),
         };
       },
     };

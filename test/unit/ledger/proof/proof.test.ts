@@ -164,8 +164,8 @@ describe('a bundle is refused', () => {
     const short = decodeTrusted(bundle, detour.transactionProof(8, 0));
     expect(codeOf(encode(bundle, short), detour.genesis)).toBe('ok');
     const withAll = [
-      { ...detour.block(2), deciders: null, validators: second },
-      { ...detour.block(4), deciders: null, validators: first },
+      { ...detour.block(2), deciders: null, epoch: null, validators: second },
+      { ...detour.block(4), deciders: null, epoch: null, validators: first },
     ].map(change => ({ ...change, ancestry: detour.evidence(8).ancestry(change.header.height) }));
     const long = encode(bundle, { ...short, changes: withAll });
     expect(codeOf(long, detour.genesis)).toBe('PROOF_VALIDATORS');

@@ -170,7 +170,7 @@ describe('the block of a succession', () => {
     const { start } = createTestLedger();
     const certificate = unsignedCertificate(block, BYZANTINE_COMMIT);
     const verify = (changed: object, successions = [successionOf(block)]) => {
-      const deciding = { validators: start.validators, rule: BYZANTINE_COMMIT, successions };
+      const deciding = { epoch: null, validators: start.validators, rule: BYZANTINE_COMMIT, successions };
       const found = verifyFinality(block.header, block.id, { ...certificate, ...changed }, deciding);
       return found.ok ? 'ok' : found.error.code;
     };

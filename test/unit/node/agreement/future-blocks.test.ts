@@ -14,7 +14,7 @@ it.each([
 ])('a block %s', (_what, time, now, waitedMs) => {
   const { chain, start } = createTestLedger();
   let at = GENESIS_TIME + now;
-  const futureBlocks = createFutureBlocks(chain, 500, () => at);
+  const futureBlocks = createFutureBlocks(chain, { driftMs: 500 }, () => at);
   futureBlocks.observe(BLOCK, { parent: start.id, time: GENESIS_TIME + time });
   at += 100;
   futureBlocks.observe(BLOCK, { parent: start.id, time: GENESIS_TIME + time });

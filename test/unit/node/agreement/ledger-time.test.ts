@@ -5,7 +5,7 @@ it('warns once that the ledger is further ahead than two clocks may differ, and 
   const logged: object[] = [];
   const record = (fields: object): void => void logged.push(fields);
   let now = 100_000;
-  const observe = watchLedgerTime(500, () => now, { info: record, warn: record });
+  const observe = watchLedgerTime({ driftMs: 500 }, () => now, { info: record, warn: record });
   for (const time of [50_000, 101_000]) observe(time);
   expect(logged).toEqual([]);
   for (const time of [160_000, 160_001]) observe(time);

@@ -3,11 +3,11 @@ import { createPerformer, type Performer, type PerformParts } from '../../../../
 import type { AgreementPorts } from '../../../../node/agreement/ports.ts';
 import { type BuilderPorts, createBuilder } from '../../../../node/proposer/builder.ts';
 
-export type PerformerPorts = Partial<BuilderPorts & PendingBlocks & Pick<AgreementPorts, 'intake'>>;
+export type PerformerPorts = Partial<BuilderPorts & PendingBlocks & Pick<AgreementPorts, 'intake' | 'module'>>;
 
 /** A performer without peers, from just the parts that a test needs. */
 export function performerOf(ports: PerformerPorts): Performer<unknown> {
-  const builder = createBuilder(ports as BuilderPorts);
+  const builder = createBuilder({ rule: ports.module?.spec.certificate, ...ports } as BuilderPorts);
   const parts = { engine: ports, blocks: ports, timer: ports, peers: {}, sync: {}, builder };
   return createPerformer(ports as AgreementPorts, parts as PerformParts<unknown>);
 }

@@ -47,7 +47,7 @@ it('a validator is absent when it has been missing for a while, and no longer on
   const world = { now: 0, missing: [key(1)] };
   const absent = trackAbsent(
     () => world.missing,
-    1_000,
+    { viewTimeoutMs: 1_000 },
     () => world.now,
   );
   const absentAt = (now: number, ...missing: number[]) => {

@@ -25,7 +25,7 @@ function startBudget() {
   const network: { roundTripMs: number; lag: number | undefined } = { roundTripMs: 600, lag: 0 };
   const questions: ((lag: number) => void)[] = [];
   const budget = createBuildBudget({
-    viewTimeoutMs: 1_000,
+    params: { viewTimeoutMs: 1_000 },
     roundTripMs: () => network.roundTripMs,
     measureLag: () => new Promise(resolve => questions.push(resolve)),
   });

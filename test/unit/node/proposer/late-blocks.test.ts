@@ -8,7 +8,7 @@ import { select } from '../../../../node/proposer/selection.ts';
 import { untimed } from './untimed.ts';
 
 test('the transactions of a slow block are repeated once on each parent', () => {
-  const { ruleFor, isRepeated } = createLateBlocks(0);
+  const { ruleFor, isRepeated } = createLateBlocks({ viewTimeoutMs: 0 });
   const transaction = { id: 'slow' } as IdentifiedTransaction;
   const repeated = [...'aaabcc'].map(parent => {
     runToCompletion(select(sourceOf([transaction]), [ruleFor(parent as BlockId)], untimed, () => ({ type: 'taken' })));

@@ -68,14 +68,14 @@ function builder(params = { ...ENGINE_PARAMS_DEFAULT, viewTimeoutMs: 60_000 }) {
   const posted: Event<unknown>[] = [];
   const now = start.header.time + 1_000;
   const ports: BuilderPorts = {
-    module: engines.get('pbft')!,
+    rule: engines.get('pbft')!.spec.certificate,
     chain,
     cache,
     pool,
     held,
     miner: createMiner(),
     params,
-    budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
+    budget: createBuildBudget({ params: { viewTimeoutMs: 1_000 }, roundTripMs: () => 0, measureLag: async () => 0 }),
     signer: { self: key(100) },
     now: () => now,
     post: event => posted.push(event),

@@ -178,7 +178,7 @@ function node(
     compacts,
     miner: createMiner(),
     params: ENGINE_PARAMS_DEFAULT,
-    budget: createBuildBudget({ viewTimeoutMs: 1_000, roundTripMs: () => 0, measureLag: async () => 0 }),
+    budget: createBuildBudget({ params: { viewTimeoutMs: 1_000 }, roundTripMs: () => 0, measureLag: async () => 0 }),
     signer: { self: key(100) },
     now: () => NOW,
     post: event => posted.push(event),

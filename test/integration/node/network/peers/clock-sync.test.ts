@@ -23,7 +23,12 @@ test('a node whose clock is an hour ahead adopts the time of the validators it i
   const others = await Promise.all(['a', 'b', 'c'].map(name => startNode(name, { handlers })));
   const self = await startNode('self', { peers: others.map(each => each.address), handlers });
   await waitUntil(() => self.ups.length === others.length);
-  const clock = createNetworkClock(5_000, byzantineQuorum, { info() {}, warn() {} }, () => Date.now() + HOUR_MS);
+  const clock = createNetworkClock(
+    { driftMs: 5_000 },
+    byzantineQuorum,
+    { info() {}, warn() {} },
+    () => Date.now() + HOUR_MS,
+  );
   const clockSync = startClockSync({
     ...{
       peers: clockPeersOf(self.network, expect.unreachable as () => never),
@@ -56,7 +61,7 @@ function startMachine({ engine = 'raft', powers = [1, 1, 1], aheadMs = 0, isObse
   vi.setSystemTime(Date.now() + aheadMs);
   const set = powers.map((power, i) => ({ key: keyOf(`validator ${i}`), power }));
   const rule = engines.get(engine)!.spec.certificate;
-  const clock = createNetworkClock(500, rule?.quorum ?? byzantineQuorum, { info() {}, warn() {} });
+  const clock = createNetworkClock({ driftMs: 500 }, rule?.quorum ?? byzantineQuorum, { info() {}, warn() {} });
   const connected: TestPeer[] = [];
   const peers: ClockPeers<TestPeer> = {
     all: () => connected,

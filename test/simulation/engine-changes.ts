@@ -1,0 +1,54 @@
+/** Operators who keep voting on the engine and its timeouts, and faults at the moment of each change. */
+import { below, rng } from '../../consensus/rng.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
+import { proposeEngine } from '../../ledger/system/validators/propose-engine.ts';
+import { proposeParameters } from '../../ledger/system/validators/propose-parameters.ts';
+import { vote } from '../../ledger/system/validators/vote.ts';
+import { VOTABLE_ENGINES } from '../../ledger/types/epoch.ts';
+import type { Operation } from '../../ledger/types/transaction.ts';
+import { operationOf, transactionOf } from './ledger-model.ts';
+import { injectAtChange } from './nemesis.ts';
+import { admit } from './replica.ts';
+import { schedule, type World } from './world.ts';
+
+/** The longest pause between two proposals. Some follow each other at once, so that an epoch has hardly any blocks. */
+const PAUSE_MS_MAX = 12_000;
+/** Above the numbers of all transfers. */
+const FIRST_NUMBER = 4_000_000;
+
+export function changeEngines(world: World, forMs: number): void {
+  const draw = rng(BigInt(world.seed), 10);
+  const end = world.now + forMs;
+  let number = FIRST_NUMBER;
+
+  function submit(organisation: number, operation: Operation) {
+    const transaction = transactionOf(world.model, organisation, [operation], number++, world.now);
+    for (const replica of world.replicas) admit(world, replica, transaction);
+    return transaction.id;
+  }
+
+  function nextProposal(): Operation {
+    if (below(draw, 5) === 0) {
+      const values = [{ name: 'consensus.viewTimeoutMs', value: 500 + below(draw, 1000) }];
+      return operationOf(proposeParameters, { values, from: 0 });
+    }
+    const chain = world.replicas.find(each => each.runtime !== null)?.runtime?.chain;
+    const others = VOTABLE_ENGINES.filter(each => each !== (chain && configAfter(chain.rules, chain.final).engine));
+    return operationOf(proposeEngine, { engine: others[below(draw, others.length)]! });
+  }
+
+  function propose(): void {
+    if (world.now >= end) return;
+    const { length } = world.model.accounts;
+    const proposal = submit(below(draw, length), nextProposal());
+    // Once more, in case the proposal was not recorded yet.
+    for (const delayMs of [300, 2500])
+      schedule(world, delayMs, () => {
+        for (let i = 0; i < length; i++) submit(i, operationOf(vote, { proposal }));
+      });
+    schedule(world, below(draw, PAUSE_MS_MAX), propose);
+  }
+
+  world.onEngineChange = replica => injectAtChange(world, replica);
+  schedule(world, below(draw, PAUSE_MS_MAX), propose);
+}
