@@ -1,0 +1,64 @@
+/** A real Vault server on loopback, with TLS and file storage: after a restart it is sealed. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { choosePorts } from '../../cli/network/ports.ts';
+import { createCertificate } from './certificates.ts';
+import { condaPrograms, sh } from './outside-programs.ts';
+import { temporaryDirectory } from './temporary-directory.ts';
+import { eventually } from './wait-until.ts';
+
+export interface VaultServer {
+  /** Has `vault` on the PATH, the address, the authority and the root token. */
+  readonly environment: Readonly<Record<'PATH' | 'HOME' | 'VAULT_ADDR' | 'VAULT_CACERT' | 'VAULT_TOKEN', string>>;
+  /** Runs a script as the vault's administrator. */
+  run(script: string): Promise<string>;
+  kill(): Promise<void>;
+  start(): Promise<void>;
+  unseal(): Promise<void>;
+}
+
+/** Starts a server, initialises and unseals it. It is killed when the test ends. */
+export async function startVault(): Promise<VaultServer> {
+  const programs = await condaPrograms('vault=2.0.1');
+  const directory = temporaryDirectory();
+  const authority = createCertificate(directory, 'authority');
+  const { cert, key } = createCertificate(directory, 'vault', authority);
+  const [ports] = await choosePorts(0, 1);
+  const address = `127.0.0.1:${ports!.rpc}`;
+  const listener = { address, cluster_address: `127.0.0.1:${ports!.peer}`, tls_cert_file: cert, tls_key_file: key };
+  const config = { storage: { file: { path: join(directory, 'data') } }, listener: { tcp: listener } };
+  writeFileSync(join(directory, 'config.json'), JSON.stringify({ ...config, disable_mlock: true }));
+  const environment = {
+    PATH: `${programs}:${process.env.PATH}`,
+    HOME: directory,
+    VAULT_ADDR: `https://${address}`,
+    VAULT_CACERT: authority.cert,
+    VAULT_TOKEN: '',
+  };
+  const run = (script: string): Promise<string> => sh(script, directory, environment);
+  let server: ChildProcess;
+
+  async function start(): Promise<void> {
+    server = spawn(join(programs, 'vault'), ['server', '-config=config.json'], {
+      cwd: directory,
+      env: environment,
+      stdio: 'ignore',
+    });
+    await eventually('the vault answers', async () => (await run('vault status 2>&1 || true')).includes('Sealed'));
+  }
+
+  async function kill(): Promise<void> {
+    if (server.kill('SIGKILL')) await once(server, 'exit');
+  }
+
+  onTestFinished(kill);
+  await start();
+  const initial = JSON.parse(await run('vault operator init -key-shares=1 -key-threshold=1 -format=json'));
+  environment.VAULT_TOKEN = initial.root_token;
+  const unseal = async (): Promise<void> => void (await run(`vault operator unseal ${initial.unseal_keys_hex[0]}`));
+  await unseal();
+  return { environment, run, kill, start, unseal };
+}
