@@ -104,6 +104,6 @@ export {
 export const loadSuccession = (): Promise<typeof import('../node/audit/succession.ts')> =>
   import('../node/audit/succession.ts');
 export { openKey } from '../node/home/keys.ts';
-export { vaultReports } from './wallet/vault.ts';
 export { type Card, cardId, rolesOf } from './genesis/card.ts';
 export { readCard } from './genesis/card-file.ts';
+export { vaultReports } from './wallet/vault.ts';
