@@ -14,6 +14,7 @@ import type { Agreement } from '../agreement/agreement.ts';
 import { createBlockCompletion } from '../agreement/block-completion.ts';
 import { type BlockTimer, createBlockTimer } from '../agreement/block-times.ts';
 import { createCompactBlocks } from '../agreement/compact-blocks.ts';
+import { watchConfig } from '../agreement/config-changes.ts';
 import { createEngine, type Engine } from '../agreement/engine.ts';
 import { createFinality } from '../agreement/finality.ts';
 import { createHeldBlocks, type HeldBlocks } from '../agreement/held-blocks.ts';
@@ -175,6 +176,7 @@ function createParts(ports: AgreementPorts) {
     work => post({ type: 'work', ...work }),
   );
   const checkLedgerTime = watchLedgerTime(params, clock.now, log);
+  const logConfigChanges = watchConfig(chain.rules, chain.head, log);
 
   /** The ledger has a new head: informs the engine and releases what older heights needed. */
   function applied(): void {
@@ -186,6 +188,7 @@ function createParts(ports: AgreementPorts) {
     compacts.prune(header.height);
     post({ type: 'applied', head: id, header, config: configOf(chain.rules, chain.head) });
     performer.retryOrphans();
+    logConfigChanges(chain.head);
   }
 
   function finalised(block: FinalBlock): void {

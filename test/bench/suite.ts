@@ -4,6 +4,7 @@
  */
 
 import { benchClients } from './clients.ts';
+import { benchEngineChange } from './engine-change.ts';
 import { benchEtcd } from './etcd-gateway.ts';
 import { benchFailover } from './failover.ts';
 import { benchFlood } from './flood.ts';
@@ -109,6 +110,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     about: 'longest time without a final block under pbft, raft and paxos when the leader is killed, or frozen',
     defaults: { validators: VALIDATORS, delayMs: 0 },
     run: benchFailover,
+  }),
+  'engine-change': bench({
+    about: 'longest time without a final block when a vote changes the engine',
+    defaults: { validators: VALIDATORS, delayMs: 0 },
+    run: benchEngineChange,
   }),
   'slow-disk': bench({
     about: 'time from submission to finality while one validator has a slow disk, and while all have',

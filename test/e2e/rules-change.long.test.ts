@@ -1,29 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { publicKeyOf } from '#crypto';
-import { plannedAddress } from '../../cli/network/plan.ts';
 import { logPath, runningPid } from '../../cli/network/process.ts';
-import { sendTransaction } from '../../client/transactions/send.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { propose } from '../../ledger/system/validators/propose.ts';
-import { vote } from '../../ledger/system/validators/vote.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
-import { newKey } from '../support/funded-network.ts';
 import { signedWithTorsion } from '../support/torsion.ts';
+import { createVoters } from '../support/voters.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';
 import { expectApplied, signTransfer, startLoad } from './load.ts';
 import { callNode, expectNoEvidence, startTestNetwork, stopAll } from './network.ts';
 
 it('a network adopts version 7 under load, and a node that is behind blames no peer for the new signatures', async context => {
-  const keys = [newKey(), newKey(), newKey()];
-  const plans = keys.map(key => ({ keys: [publicKeyOf(key)], roles: ['submit', 'validate'] }) as const);
-  const voters = keys.map((key, i) => ({ key, address: plannedAddress(plans[i]!) }));
+  const voters = createVoters(3);
   const all = await startTestNetwork(context, {
     senders: 51,
     rulesVersion: 6,
-    moreAccounts: plans.map(plan => [plan]),
+    moreAccounts: voters.moreAccounts,
   });
   const [twister, ...senders] = all.senders;
   const network = { ...all, senders };
@@ -34,11 +28,8 @@ it('a network adopts version 7 under load, and a node that is behind blames no p
   expect(await submitUntilFinal(first.rpc, twisted())).toMatchObject({ error: { code: 'BAD_SIGNATURE' } });
 
   process.kill(runningPid(behind.home)!, 'SIGSTOP');
-  const proposing = operationOf(propose, { change: { type: 'rules', version: 7 } });
-  const { transaction: proposal } = unwrap(await sendTransaction(first.rpc, voters[0]!, [proposing]));
-  const otherIds: string[] = [proposal];
-  for (const voter of voters.slice(1))
-    otherIds.push(unwrap(await sendTransaction(first.rpc, voter, [operationOf(vote, { proposal })])).transaction);
+  await voters.decide(first.rpc, operationOf(propose, { change: { type: 'rules', version: 7 } }));
+  const otherIds: string[] = [...voters.sent];
   expect((await callNode(first, 'chain_getStatus', {})).rulesVersion).toBe(7);
   // Its peers go on sending such transactions while it works through the blocks of version 6.
   for (let round = 0; round < 20; round++) {

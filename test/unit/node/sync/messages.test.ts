@@ -38,10 +38,13 @@ function answer(event: SyncEvent, limits = LIMITS, header = HEADER) {
   return { blocks: effects.flatMap(blocksIn), isBlamed: effects.some(each => each.type === 'peer-failed') };
 }
 
-describe.each<[string, SyncEvent, boolean]>([
-  ['in a range', { type: 'claimed', peer: PEER, height: 1 }, true],
-  ['that was fetched', { type: 'wanted', id: blockId(HEADER), from: [PEER], count: 1 }, false],
-])('a block %s', (_, event, isBlamed) => {
+const CLAIMED: SyncEvent = { type: 'claimed', peer: PEER, height: 1 };
+const WANTED: SyncEvent = { type: 'wanted', id: blockId(HEADER), from: [PEER], count: 1 };
+
+describe.each([
+  ['in a range', CLAIMED],
+  ['that was fetched', WANTED],
+])('a block %s', (_, event) => {
   it('has packed transactions, and does not refer to its frame', () => {
     const { header, transactions } = answer(event).blocks[0]!;
     expect(transactions.every(each => each instanceof PackedTransaction)).toBe(true);
@@ -49,18 +52,32 @@ describe.each<[string, SyncEvent, boolean]>([
     expect(transactions).toMatchObject(TRANSACTIONS.map(({ id, body, signatures }) => ({ id, body, signatures })));
   });
 
-  it.each(Object.keys(LIMITS) as (keyof BlockLimits)[])('is refused above %s', name => {
-    expect(answer(event, { ...LIMITS, [name]: LIMITS[name] - 1 })).toEqual({ blocks: [], isBlamed });
-  });
-
-  it('is read only until it exceeds a limit, and not at all if it has another header', () => {
+  it('is not read at all if it has another header', () => {
     const read = vi.spyOn(outline, 'read');
     onTestFinished(() => read.mockRestore());
     expect(answer(event, LIMITS, { ...HEADER, height: 2 ** 40 })).toEqual({ blocks: [], isBlamed: true });
-    answer(event, { ...LIMITS, blockTransactionsMax: 1 });
     expect(read).not.toHaveBeenCalled();
-    answer(event, { ...LIMITS, blockBytesMax: LIMITS.transactionBytesMax });
+  });
+});
+
+describe('the limits in force', () => {
+  const names = Object.keys(LIMITS) as (keyof BlockLimits)[];
+
+  it.each(names)('refuse a fetched block above %s', name => {
+    expect(answer(WANTED, { ...LIMITS, [name]: LIMITS[name] - 1 })).toEqual({ blocks: [], isBlamed: false });
+  });
+
+  it('end the reading of a fetched block as soon as it exceeds one', () => {
+    const read = vi.spyOn(outline, 'read');
+    onTestFinished(() => read.mockRestore());
+    answer(WANTED, { ...LIMITS, blockTransactionsMax: 1 });
+    expect(read).not.toHaveBeenCalled();
+    answer(WANTED, { ...LIMITS, blockBytesMax: LIMITS.transactionBytesMax });
     expect(read).toHaveBeenCalledTimes(2);
+  });
+
+  it.each(names)('leave %s of a range to the ledger, as a block before it may have raised that', name => {
+    expect(answer(CLAIMED, { ...LIMITS, [name]: LIMITS[name] - 1 }).blocks).toHaveLength(1);
   });
 });
 
