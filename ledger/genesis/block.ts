@@ -17,7 +17,7 @@ import { rewardPool, stakingParams } from '../system/staking/params.ts';
 import { stakes } from '../system/staking/stake.ts';
 import { addToHolding, holdingOf, putHolding, tokens } from '../system/tokens/token.ts';
 import { putActiveSet } from '../system/validators/active-set.ts';
-import { parameters } from '../system/validators/parameters.ts';
+import { PARAMETERS_DEFAULT, parameters } from '../system/validators/parameters.ts';
 import { genesisRules, putRulesVersion, rulesVersionOf } from '../system/validators/rules.ts';
 import { assert } from '../types/assert.ts';
 import { type Bytes, EMPTY } from '../types/bytes.ts';
@@ -111,7 +111,7 @@ function install(state: ModuleState, genesis: Genesis): void {
 }
 
 function installEvm(state: ModuleState, evm: GenesisEvm, imported: ImportedState | null): void {
-  if (!hasDefaultParameters(evm)) parameters.set(state, evm);
+  if (!hasDefaultParameters(evm)) parameters.set(state, { ...PARAMETERS_DEFAULT, ...evm });
   if (evm.state === null) return;
   assert(imported !== null, 'block 0 of this genesis needs its imported state');
   const sender = keylessSenderOf(evm.state.member);

@@ -24,8 +24,8 @@ import { NO_BUDGET } from '../system/validators/parameter-ranges.ts';
 import {
   CODE_BYTES_LIMIT,
   FIRST_BLOCK_NUMBER_MAX,
+  type GenesisParameters,
   PARAMETERS_DEFAULT,
-  type Parameters,
 } from '../system/validators/parameters.ts';
 import { rulesVersionNumber } from '../system/validators/rules.ts';
 import { type Address, address } from '../types/address.ts';
@@ -110,7 +110,7 @@ export interface GenesisImport {
   readonly member: MemberId;
 }
 
-export interface GenesisEvm extends Parameters {
+export interface GenesisEvm extends GenesisParameters {
   readonly state: GenesisImport | null;
 }
 
@@ -265,7 +265,7 @@ const staking: Codec<GenesisStaking> = struct({
   ),
 });
 
-export const hasDefaultParameters = ({ ether, codeBytesMax, firstBlockNumber }: Parameters): boolean =>
+export const hasDefaultParameters = ({ ether, codeBytesMax, firstBlockNumber }: GenesisParameters): boolean =>
   ether === PARAMETERS_DEFAULT.ether && codeBytesMax === PARAMETERS_DEFAULT.codeBytesMax && firstBlockNumber === 0;
 
 /** A section that changes nothing is absent, so that a genesis has one encoding. */

@@ -32,6 +32,7 @@ export class Meter implements Work {
   accessesMax: number | null = null;
   /** Null: no limit, and neither keys nor {@link weighExtra} count. These came with the limit. */
   #weightMax: number | null = null;
+  #allowance = 0;
 
   startTransaction(): void {
     this.weight = 0;
@@ -43,6 +44,14 @@ export class Meter implements Work {
     this.accesses = 0;
     this.accessesMax = accessesMax;
     this.#weightMax = weightMax === null ? null : this.weight + weightMax;
+    this.#allowance = 0;
+  }
+
+  /** Raises the transaction's limit on weight to so much above the usual one. Repeating it adds nothing. */
+  allow(weight: number): void {
+    if (this.#weightMax === null || weight <= this.#allowance) return;
+    this.#weightMax += weight - this.#allowance;
+    this.#allowance = weight;
   }
 
   /** Lifts the limits, and keeps the counts. */

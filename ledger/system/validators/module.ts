@@ -42,7 +42,9 @@ export const validators = ledgerModule({
     },
     'validators/parameters': {
       entry: parameters,
-      text: 'The ether of contracts, the size of their code, and their number of block 0. Absent for none, 24,576 and 0.',
+      text:
+        'The ether of contracts, the size of their code, their number of block 0, and the gas of a transaction. ' +
+        'Absent while they are none, 24,576, 0 and 16,777,216, unless a vote has set them.',
     },
     'validators/values': {
       entry: votedValues,

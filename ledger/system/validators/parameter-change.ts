@@ -7,8 +7,14 @@ import { CONFIG_VOTED } from '../../rules-version.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { CERTIFICATE_RULES } from '../../types/certificate.ts';
 import type { Height } from '../../types/ids.ts';
-import { brokenRelation, PARAMETER_RANGES, type ParameterSections, parameterValue } from './parameter-ranges.ts';
-import { parameters, parametersOf } from './parameters.ts';
+import {
+  brokenRelation,
+  PARAMETER_RANGES,
+  type ParameterSections,
+  parameterValue,
+  TIMEOUTS_FOR_MORE_GAS,
+} from './parameter-ranges.ts';
+import { PARAMETERS_DEFAULT, parameters, parametersOf } from './parameters.ts';
 import {
   mergeValues,
   type ParameterValue,
@@ -49,16 +55,28 @@ function checkValue({ name, value }: ParameterValue, engine: string): Outcome {
   return value >= min && value <= max ? done : refuse('PARAMETER_OUT_OF_RANGE', `${name} from ${min} to ${max}`);
 }
 
-function checkStep(before: ParameterSections, after: ParameterSections): Outcome {
+const conflict = (name: string, other: string, least: number): Outcome =>
+  refuse('PARAMETERS_CONFLICT', `${name} needs ${other} of at least ${least}`);
+
+function checkStep(before: ParameterSections, after: ParameterSections, engine: string): Outcome {
   // A node tells from this window whether an expired transaction can be in a block that it has deleted.
   const { offlineWindowMs } = before.limits;
   if (after.limits.offlineWindowMs < offlineWindowMs)
     return refuse('PARAMETER_OUT_OF_RANGE', `limits.offlineWindowMs from ${offlineWindowMs} on`);
   const broken = brokenRelation(after);
-  if (broken === null) return done;
-  const least = parameterValue(after, broken.smaller) + broken.margin;
-  return refuse('PARAMETERS_CONFLICT', `${broken.smaller} needs ${broken.larger} of at least ${least}`);
+  if (broken !== null)
+    return conflict(broken.smaller, broken.larger, parameterValue(after, broken.smaller) + broken.margin);
+  // Under `pow` no view has to cover a transaction.
+  if (after.contracts.gasMax === PARAMETERS_DEFAULT.gasMax || !CERTIFICATE_RULES.has(engine)) return done;
+  const short = TIMEOUTS_FOR_MORE_GAS.find(({ name, value }) => parameterValue(after, name) < value);
+  return short === undefined ? done : conflict('contracts.gasMax', short.name, short.value);
 }
+
+const valuesUpTo = (steps: readonly ScheduledValues[], height: Height): ParameterValue[] =>
+  steps.filter(step => step.from <= height).flatMap(step => step.values);
+
+const hasValues = (sections: ParameterSections, values: readonly ParameterValue[]): boolean =>
+  values.every(({ name, value }) => parameterValue(sections, name) === value);
 
 /** Returns the schedule with the change in it. The values must fit together at every height, with all that is decided. */
 export function scheduleAfter(
@@ -69,17 +87,17 @@ export function scheduleAfter(
   if (refusal !== undefined && !refusal.ok) return refusal;
   const from = Math.max(change.from, height + 1);
   const scheduled = schedule.get(state) ?? [];
-  const earlier = scheduled.filter(step => step.from <= from).flatMap(step => step.values);
   const inForce = sectionsOf(state, config);
-  const replaced = withValues(inForce, earlier);
-  if (change.values.every(({ name, value }) => parameterValue(replaced, name) === value))
-    return refuse('NOTHING_TO_CHANGE');
+  if (hasValues(withValues(inForce, valuesUpTo(scheduled, from)), change.values)) return refuse('NOTHING_TO_CHANGE');
   const values = mergeValues(scheduled.find(step => step.from === from)?.values ?? [], change.values);
-  const steps = [...scheduled.filter(step => step.from !== from), { from, values }].sort((a, b) => a.from - b.from);
+  const others = scheduled.filter(step => step.from !== from);
+  const below = withValues(inForce, valuesUpTo(others, from));
+  // A change that is called off frees its place, however far off its height is.
+  const steps = hasValues(below, values) ? others : [...others, { from, values }].sort((a, b) => a.from - b.from);
   let before = inForce;
   for (const step of steps) {
     const after = withValues(before, step.values);
-    const outcome = checkStep(before, after);
+    const outcome = checkStep(before, after, config.engine);
     if (!outcome.ok) return outcome;
     before = after;
   }
@@ -90,7 +108,7 @@ export function scheduleAfter(
 export function changeParameters(context: Context, change: ParameterChange): Outcome {
   const next = scheduleAfter(context, change);
   if (!next.ok) return next;
-  schedule.set(context.state, next.steps);
+  schedule.set(context.state, next.steps.length === 0 ? null : next.steps);
   context.emit('validators.scheduled', { from: String(next.from) });
   return done;
 }

@@ -4,7 +4,8 @@ import type { ChainConfig } from '../../chain-config.ts';
 import { OFFLINE_TRANSACTIONS_MAX } from '../../offline-transactions.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRANSACTIONS_MAX } from '../../types/block.ts';
 import { OPERATIONS_MAX, TRANSACTION_BYTES_MAX } from '../../types/transaction.ts';
-import { CODE_BYTES_LIMIT, PARAMETERS_DEFAULT, type Parameters } from './parameters.ts';
+import { CODE_BYTES_LIMIT, GAS_LIMIT, PARAMETERS_DEFAULT, type Parameters } from './parameters.ts';
+import type { ParameterValue } from './voted.ts';
 
 /** All that has a value in the table of ranges. */
 export interface ParameterSections extends Omit<ChainConfig, 'engine'> {
@@ -36,15 +37,18 @@ export const PARAMETER_RANGES: ReadonlyMap<string, Range> = new Map([
   ['limits.eventBytesMax', { min: KIB, max: 256 * KIB }],
   ['limits.offlineWindowMs', { min: 10 * MINUTE, max: 366 * DAY }],
   ['limits.offlineTransactionsMax', { min: 1, max: OFFLINE_TRANSACTIONS_MAX }],
-  ['consensus.viewTimeoutMs', { min: 250, max: MINUTE }],
+  // The leader of `raft` or `paxos` is silent while it executes the costliest transaction, and must outlast that.
+  ['consensus.viewTimeoutMs', { min: 500, max: MINUTE }],
   // The longest view has to cover building and validating the costliest transaction, between continents.
   ['consensus.viewTimeoutMsMax', { min: 4_000, max: 10 * MINUTE }],
   // Clients sign a transaction for five minutes.
   ['consensus.blockIntervalMinMs', { min: 1, max: MINUTE }],
-  ['consensus.heartbeatMs', { min: 100, max: 60 * MINUTE }],
+  // A node takes itself for stalled after three of them without a block.
+  ['consensus.heartbeatMs', { min: 1_000, max: 60 * MINUTE }],
   // Below it, clocks that NTP keeps would reject each other's blocks.
   ['consensus.driftMs', { min: 100, max: MINUTE }],
   ['contracts.codeBytesMax', { min: PARAMETERS_DEFAULT.codeBytesMax, max: CODE_BYTES_LIMIT }],
+  ['contracts.gasMax', { min: PARAMETERS_DEFAULT.gasMax, max: GAS_LIMIT }],
   ['budget.bytesPerDay', { min: 100_000, max: NO_BUDGET }],
 ]);
 
@@ -69,6 +73,12 @@ const RELATIONS: readonly Relation[] = [
   { smaller: 'limits.windowMs', larger: 'limits.offlineWindowMs', margin: 0 },
   { smaller: 'consensus.viewTimeoutMs', larger: 'consensus.viewTimeoutMsMax', margin: 0 },
   { smaller: 'consensus.blockIntervalMinMs', larger: 'consensus.heartbeatMs', margin: 0 },
+];
+
+/** With more gas than Ethereum's, the costliest transaction takes longer than the ranges of these allow for. */
+export const TIMEOUTS_FOR_MORE_GAS: readonly ParameterValue[] = [
+  { name: 'consensus.viewTimeoutMs', value: 1_000 },
+  { name: 'consensus.viewTimeoutMsMax', value: 6_000 },
 ];
 
 /** Returns the first relation that does not hold, in genesis or after a vote; null if all do. */

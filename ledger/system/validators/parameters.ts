@@ -14,12 +14,23 @@ export interface Parameters {
   readonly codeBytesMax: number;
   /** The number of block 0 for contracts and in Ethereum's API, so that an imported chain counts on. */
   readonly firstBlockNumber: number;
+  /** The gas of a transaction. Only a vote changes it. */
+  readonly gasMax: number;
 }
 
-/** The size is that of EIP-170, and the least that a network can choose. */
-export const PARAMETERS_DEFAULT: Parameters = { ether: null, codeBytesMax: 24_576, firstBlockNumber: 0 };
+export type GenesisParameters = Omit<Parameters, 'gasMax'>;
+
+/** The size is that of EIP-170 and the gas that of EIP-7825. They are the least that a network can choose. */
+export const PARAMETERS_DEFAULT: Parameters = {
+  ether: null,
+  codeBytesMax: 24_576,
+  firstBlockNumber: 0,
+  gasMax: 2 ** 24,
+};
 /** The most that a network can choose, as in GoQuorum. */
 export const CODE_BYTES_LIMIT = 128 * 1024;
+/** It deploys the largest code. Much more could pay for more logs than a receipt holds. */
+export const GAS_LIMIT = 30_000_000;
 export const FIRST_BLOCK_NUMBER_MAX = 2 ** 40;
 
 /** Absent while the network has the defaults. */
@@ -28,6 +39,7 @@ export const parameters = entry(
     ether: option(tokenId),
     codeBytesMax: uint(CODE_BYTES_LIMIT),
     firstBlockNumber: uint(FIRST_BLOCK_NUMBER_MAX),
+    gasMax: uint(GAS_LIMIT),
   }),
   () => 'validators/parameters',
 );

@@ -6,6 +6,7 @@ import { type ModulePorts, recentValues, type ValueOf } from '../../../node/modu
 import { standInForCall, standInForPayments } from '../indexes/stand-in.ts';
 import { decodeEnvelope } from '../rules/envelope.ts';
 import { type RecordedRun, runIn } from '../rules/events.ts';
+import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { type NamedBlock, namedBlockAt } from './block-names.ts';
 import { type Logs, type PaymentLog, paymentLogs } from './payment-logs.ts';
@@ -66,14 +67,17 @@ function paymentsOf(ports: ModulePorts, block: NamedBlock, receipts: readonly Re
 
 function runsOf(ports: ModulePorts, block: NamedBlock, receipts: readonly Receipt[]): PlacedRun[] {
   const runs: PlacedRun[] = [];
+  const gasMax = block.summary?.gasMax ?? ETHEREUM_GAS_MAX;
   let firstLogIndex = 0;
   let cumulativeGas = 0;
   for (const [index, { transaction: id, events }] of receipts.entries()) {
     const run = runIn(events);
     if (run === null) continue;
     const isCall = run.hash.endsWith(id);
-    const signed = (): EthereumTransaction =>
-      (isCall ? standInForCall : decodeEnvelope)(ports.chain.lazyTransactions(block.header.height)!.at(index)!);
+    const signed = (): EthereumTransaction => {
+      const transaction = ports.chain.lazyTransactions(block.header.height)!.at(index)!;
+      return isCall ? standInForCall(transaction, gasMax) : decodeEnvelope(transaction);
+    };
     const hash = isCall && block.summary !== null ? signed().hash : run.hash;
     cumulativeGas += run.gasUsed;
     const place = { index: runs.length, firstLogIndex, cumulativeGas };

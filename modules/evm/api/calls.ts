@@ -4,7 +4,7 @@ import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/
 import { type CallContext, type Method, method, type ValueOf } from '../../../node/module.ts';
 import { hexOf } from '../rules/addresses.ts';
 import { type Execution, haltMessage } from '../rules/execution.ts';
-import { gasLimitMin, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import { gasLimitMin } from '../rules/gas.ts';
 import { errorOutput, revertReasonOf } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
 import { isTagOfNewest } from './block-names.ts';
@@ -25,10 +25,10 @@ const NEXT_SECOND_MS = 1_000;
 const LIST_ROUNDS_MAX = 8;
 
 /** A halt is presented as a revert with its reason: ethers shows no other. */
-function failureOf({ outcome, reason, output }: Execution): Fault {
+function failureOf({ outcome, reason, output }: Execution, { gasMax }: Scene): Fault {
   if (outcome !== 'reverted')
     return ethereumFault('EXECUTION_REVERTED', haltMessage(reason), {
-      hint: `if it has run out of gas, look for an endless loop, or divide the work: a transaction has at most ${TRANSACTION_GAS_MAX}`,
+      hint: `if it has run out of gas, look for an endless loop, or divide the work: a transaction has at most ${gasMax}`,
       data: { output: hexOf(errorOutput(reason)) },
     });
   const text = revertReasonOf(output);
@@ -66,7 +66,7 @@ async function estimate(
   for (const scene of scenes) {
     const most = await trials.run(trial, scene, context);
     if (!most.ok) return most;
-    if (most.value.outcome !== 'success' && scene === scenes[0]) return err(failureOf(most.value));
+    if (most.value.outcome !== 'success' && scene === scenes[0]) return err(failureOf(most.value, scene));
     if (most.value.outcome !== 'success') continue;
     const enough = await limitFor(trials, trial, most.value, scene, context);
     if (!enough.ok) return enough;
@@ -99,14 +99,15 @@ async function createAccessList(
 export function callMethods({ trials }: EvmPorts): Method[] {
   const params = { call: callObject, block: v.optional(blockReference), overrides: maybe(overridesObject) };
 
+  /** Without `gasMax`, the call has the gas of a transaction. */
   function prepare(
     given: v.InferOutput<v.ObjectSchema<typeof params, undefined>>,
-    gasMax: number,
+    gasMax?: number,
   ): Result<{ readonly trial: Trial; readonly scene: Scene }, Fault> {
-    const trial = trialOf(given.call, gasMax);
-    if (!trial.ok) return trial;
     const scene = trials.sceneAt(given.block, given.overrides);
-    return scene.ok ? ok({ trial: trial.value, scene: scene.value }) : scene;
+    if (!scene.ok) return scene;
+    const trial = trialOf(given.call, gasMax ?? scene.value.gasMax);
+    return trial.ok ? ok({ trial: trial.value, scene: scene.value }) : trial;
   }
 
   return [
@@ -115,7 +116,7 @@ export function callMethods({ trials }: EvmPorts): Method[] {
       summary: 'Runs a call, and returns its result. Nothing is recorded.',
       notes: [
         'The call sees the number and time of its block. With `pending`, these are what the next block would have now.',
-        'It has up to 100,000,000 gas. With a `gas` of 16,777,216 it has the limits of a transaction.',
+        'It has up to 100,000,000 gas. With a `gas` of `contracts.gasMax`, by default 16,777,216, it has the limits of a transaction.',
         'The `data` of `EXECUTION_REVERTED` is what the contract has reverted with, in hex. A halt is an `Error(string)` too, and its message ends with `(halted)`.',
       ],
       params,
@@ -123,9 +124,11 @@ export function callMethods({ trials }: EvmPorts): Method[] {
       errors: ['EXECUTION_REVERTED', ...STATE_ERRORS],
       async handler(given, context) {
         const prepared = prepare(given, CALL_GAS_MAX);
-        const run = prepared.ok ? await trials.run(prepared.value.trial, prepared.value.scene, context) : prepared;
+        if (!prepared.ok) return prepared;
+        const { trial, scene } = prepared.value;
+        const run = await trials.run(trial, scene, context);
         if (!run.ok) return run;
-        return run.value.outcome === 'success' ? ok(hexOf(run.value.output)) : err(failureOf(run.value));
+        return run.value.outcome === 'success' ? ok(hexOf(run.value.output)) : err(failureOf(run.value, scene));
       },
     }),
     method({
@@ -137,7 +140,7 @@ export function callMethods({ trials }: EvmPorts): Method[] {
       errors: ['EXECUTION_REVERTED', ...STATE_ERRORS],
       handler(given, context) {
         const isNext = isTagOfNewest(given.block);
-        const prepared = prepare(isNext ? { ...given, block: 'pending' } : given, TRANSACTION_GAS_MAX);
+        const prepared = prepare(isNext ? { ...given, block: 'pending' } : given);
         if (!prepared.ok) return prepared;
         const { trial, scene } = prepared.value;
         const later = isNext ? [unwrap(trials.sceneAt('pending', given.overrides, NEXT_SECOND_MS))] : [];
@@ -151,7 +154,7 @@ export function callMethods({ trials }: EvmPorts): Method[] {
       result: listedObject,
       errors: STATE_ERRORS,
       handler(given, context) {
-        const prepared = prepare(given, TRANSACTION_GAS_MAX);
+        const prepared = prepare(given);
         return prepared.ok ? createAccessList(trials, prepared.value.trial, prepared.value.scene, context) : prepared;
       },
     }),

@@ -11,7 +11,6 @@ import {
   type StateVersion,
   sleep,
 } from '../../../node/module.ts';
-import { RUN_WEIGHT_MAX } from '../rules/execute.ts';
 import type { Execution } from '../rules/execution.ts';
 import { StepTooHeavy } from '../rules/port.ts';
 import { evmFault } from './schemas.ts';
@@ -77,14 +76,14 @@ function faultOf(error: unknown): Fault {
 export class Lanes {
   #restsUntil = 0;
 
-  /** A run that is not short is dropped, and started again in its turn. */
-  async run(start: Start, context: CallContext): Promise<Ran> {
+  /** A run that is not short is dropped, and started again in its turn, with steps of up to `weightMax`. */
+  async run(start: Start, weightMax: number, context: CallContext): Promise<Ran> {
     const short = await resumeCall(context, () => (context.isCancelled ? null : runIfShort(start(SHORT_WEIGHT))));
-    return short ?? runInTurn(LONG_RUN, context, () => this.#runLong(start, context));
+    return short ?? runInTurn(LONG_RUN, context, () => this.#runLong(start, weightMax, context));
   }
 
-  async #runLong(start: Start, context: CallContext): Promise<Ran> {
-    for (let steps = start(RUN_WEIGHT_MAX); ; ) {
+  async #runLong(start: Start, weightMax: number, context: CallContext): Promise<Ran> {
+    for (let steps = start(weightMax); ; ) {
       try {
         if (this.#restsUntil > performance.now()) await sleep(this.#restsUntil - performance.now(), context.signal);
         const ran = await runSteps(LONG_RUN, context, this.#untilLongStep(steps));
@@ -93,7 +92,7 @@ export class Lanes {
       } catch (error) {
         if (!(error instanceof ReadTooLong)) return err(faultOf(error));
         this.#restsUntil = performance.now() + PAUSE_FACTOR * READING_MS_MAX;
-        steps = start(RUN_WEIGHT_MAX);
+        steps = start(weightMax);
       }
     }
   }

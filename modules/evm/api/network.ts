@@ -5,7 +5,7 @@ import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import { integer, type Method, method, textLike, type ValueOf, VERSION } from '../../../node/module.ts';
 import { bytesOf, hexOf, numericChainId } from '../rules/addresses.ts';
-import { BLOCK_GAS_MAX } from '../rules/gas.ts';
+import { blockGasMax, ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import { finalHeightOf, numberOf } from './block-names.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, blockTag, data, evmFault, hash, lower, quantity, quantityOf } from './schemas.ts';
@@ -64,7 +64,9 @@ export function networkMethods(ports: EvmPorts): Method[] {
         const oldest = Math.max(0, last.value + 1 - Math.min(Number(count), HISTORY_BLOCKS_MAX));
         const gasUsedRatio: number[] = [];
         for (let height = oldest; height <= last.value; height++) {
-          gasUsedRatio.push((viewAt(height)?.runs.at(-1)?.cumulativeGas ?? 0) / BLOCK_GAS_MAX);
+          const view = viewAt(height);
+          const gasLimit = blockGasMax(view?.summary?.gasMax ?? ETHEREUM_GAS_MAX);
+          gasUsedRatio.push((view?.runs.at(-1)?.cumulativeGas ?? 0) / gasLimit);
           yield;
         }
         const baseFeePerGas = [0, ...gasUsedRatio].map(() => '0x0');

@@ -8,6 +8,7 @@ import { fault, type ValueOf } from '../../../node/module.ts';
 import { hexOf } from '../rules/addresses.ts';
 import { Bloom, bloomText, FULL_BLOOM } from '../rules/bloom.ts';
 import { failureOutputOf } from '../rules/events.ts';
+import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import { ethereumHeader, type Summary } from '../rules/headers.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
@@ -52,6 +53,7 @@ function* summed({ header, number, runs }: BlockView): Coroutine<Summary> {
     hasPayments: false,
     parentHash: `0x${header.parent}`,
     bloom,
+    gasMax: ETHEREUM_GAS_MAX,
     gasUsed,
     hasRuns: runs.length > 0,
   };

@@ -3,7 +3,7 @@ import { parametersUnder } from '../../../ledger/system/validators/parameters.ts
 import type { Fault } from '../../../ledger/types/errors.ts';
 import type { StateVersion } from '../../../node/module.ts';
 import { ZERO_ADDRESS } from '../rules/addresses.ts';
-import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import { balanceAt } from '../rules/payments.ts';
 import type { EthereumTransaction, Hex, Message } from '../rules/port.ts';
 import { CREATE2_DEPLOYER } from '../rules/predeploys.ts';
@@ -53,7 +53,7 @@ export function senderFault(state: StateVersion, rulesVersion: number, transacti
     );
   if (asksForTooMuchGas(transaction, rulesVersion))
     return refusal(
-      `transaction gas limit too high: at most ${TRANSACTION_GAS_MAX}`,
+      `transaction gas limit too high: at most ${ETHEREUM_GAS_MAX}`,
       'lower it, or vote for version 7 of the rules',
     );
   if (senders.get(state, from) === null)

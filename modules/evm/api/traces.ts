@@ -1,6 +1,7 @@
 /** The methods that trace a recorded transaction, or a call. */
 import * as v from 'valibot';
 import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
+import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -19,9 +20,8 @@ import { callIn } from '../rules/call.ts';
 import { decodeEnvelope } from '../rules/envelope.ts';
 import { runsIn } from '../rules/events.ts';
 import type { Execution } from '../rules/execution.ts';
-import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { Hex } from '../rules/port.ts';
-import { transact } from '../rules/transact.ts';
+import { transact, withGasUpTo } from '../rules/transact.ts';
 import { prunedHistory } from './block-names.ts';
 import { pacedReader } from './lanes.ts';
 import { overridesObject } from './overrides.ts';
@@ -64,11 +64,11 @@ function tracedOperationOf({ transaction, receipt }: RecordedTransaction): numbe
   return isRun[receipt.operation] && ['REVERTED', 'HALTED'].includes(receipt.code) ? receipt.operation : -1;
 }
 
-function trialIn({ transaction }: RecordedTransaction, operation: number): Trial {
+function trialIn({ transaction }: RecordedTransaction, operation: number, gasMax: number): Trial {
   const { sender, operations } = summaryOf(transaction);
   const call = callIn(operations[operation]!);
-  if (call === null) return { ...decodeEnvelope(transaction), accounts: [] };
-  return { ...call, from: evmAddressOf(sender), gasLimit: TRANSACTION_GAS_MAX, accessList: [], accounts: [sender] };
+  if (call === null) return { ...withGasUpTo(decodeEnvelope(transaction), gasMax), accounts: [] };
+  return { ...call, from: evmAddressOf(sender), gasLimit: gasMax, accessList: [], accounts: [sender] };
 }
 
 /** A trace has the limits of a call that is alone in a transaction of version 7, which the recorded one may have lacked. */
@@ -106,8 +106,10 @@ export function traceMethods(ports: EvmPorts): Method[] {
     if (operation < 0) return err(evmFault('this transaction has run no code'));
     if (height <= state.past.oldest) return err(prunedHistory(ports, state.past.oldest + 1));
     const version = pacedReader(state.past.before(height, index, operation));
-    const scene = { version, after: null, height, time, rulesVersion: rulesVersionOf(state.past.at(height - 1)) };
-    const trial = trialIn(recorded, operation);
+    const parent = state.past.at(height - 1);
+    const { gasMax } = parametersOf(parent);
+    const scene = { version, after: null, height, time, rulesVersion: rulesVersionOf(parent), gasMax };
+    const trial = trialIn(recorded, operation, gasMax);
     const listed = viewAt(height)?.runs.find(run => run.recorded?.index === index);
     const run = await trace(trial, scene, options, context, listed?.firstLogIndex);
     if (!run.ok) return run;

@@ -2,6 +2,7 @@
 import type * as v from 'valibot';
 import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
+import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
@@ -10,9 +11,9 @@ import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import type { CallContext, ModulePorts, StateVersion } from '../../../node/module.ts';
 import { supplyIndex as indexOfSupply } from '../../supply/indexes/supply-index.ts';
 import { bytesOf, ZERO_ADDRESS } from '../rules/addresses.ts';
-import { execute } from '../rules/execute.ts';
+import { execute, runWeightMax } from '../rules/execute.ts';
 import type { Execution } from '../rules/execution.ts';
-import { gasLimitMin, TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import { ETHEREUM_GAS_MAX, gasLimitMin } from '../rules/gas.ts';
 import { blockHashes } from '../rules/headers.ts';
 import { linkAccount } from '../rules/link.ts';
 import type { Message, Tracer } from '../rules/port.ts';
@@ -37,6 +38,8 @@ export interface Scene {
   readonly height: Height;
   readonly time: Millis;
   readonly rulesVersion: number;
+  /** The gas of a transaction. */
+  readonly gasMax: number;
   /** The final block whose state it is, if it is one's. */
   readonly after: Height | null;
   /** For one that follows the newest block: the same on the block that is the newest now. */
@@ -79,8 +82,9 @@ export class Trials {
     const changed = overrides ? overridden(stored, overrides) : ok(stored);
     if (!changed.ok) return changed;
     const version = pacedReader(changed.value);
+    const { gasMax } = parametersOf(stored);
     const renewal = isTagOfNewest(block) && { renew: () => unwrap(this.sceneAt(block, overrides, delayMs)) };
-    const scene = { ...renewal, version, after, rulesVersion: rulesVersionOf(stored) };
+    const scene = { ...renewal, version, after, rulesVersion: rulesVersionOf(stored), gasMax };
     if (block !== 'pending') return ok({ ...scene, height: after, time: chain.header(after)!.header.time });
     const lastHash = blockHashes.path(after);
     const get: StateVersion['get'] = key =>
@@ -96,10 +100,14 @@ export class Trials {
     createTracer?: () => T,
   ): Promise<Result<Execution & { readonly tracer: T }, Fault>> {
     let tracer: T | undefined;
-    const ran = await this.#lanes.run(stepWeightMax => {
-      tracer = createTracer?.();
-      return this.#stepsOf(trial, scene, stepWeightMax, tracer);
-    }, context);
+    const ran = await this.#lanes.run(
+      stepWeightMax => {
+        tracer = createTracer?.();
+        return this.#stepsOf(trial, scene, stepWeightMax, tracer);
+      },
+      runWeightMax(scene.gasMax),
+      context,
+    );
     return ran.ok ? ok({ ...ran.value, tracer: tracer as T }) : ran;
   }
 
@@ -125,7 +133,7 @@ export class Trials {
     if (unfit !== null) return err(unfit);
     // With a limit, the meter weighs what it does in a transaction.
     overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
-    const gasLimit = Math.min(trial.gasLimit, rulesVersion < GAS_LIMITS_RUNS ? TRANSACTION_GAS_MAX : CALL_GAS_MAX);
+    const gasLimit = Math.min(trial.gasLimit, rulesVersion < GAS_LIMITS_RUNS ? ETHEREUM_GAS_MAX : CALL_GAS_MAX);
     return ok(yield* execute(context, { ...trial, gasLimit }, { stepWeightMax, tracer }));
   }
 }

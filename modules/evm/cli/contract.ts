@@ -19,7 +19,7 @@ import { bytesOf, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
 import { call, callWithValue } from '../rules/call.ts';
 import { CHUNK_BYTES, runIn } from '../rules/events.ts';
 import { haltMessage } from '../rules/execution.ts';
-import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import { revertReasonOf } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
 import type { Items } from './abi.ts';
@@ -148,7 +148,7 @@ async function functionCall(
   return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };
 }
 
-const TRANSACTION_GAS: Hex = `0x${TRANSACTION_GAS_MAX.toString(16)}`;
+const TRANSACTION_GAS: Hex = `0x${ETHEREUM_GAS_MAX.toString(16)}`;
 
 /** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error, or HALTED. */
 async function tryOut(

@@ -21,7 +21,7 @@ export const pastIndex: PastIndex = {
     if (!summary.hasRuns) return names;
     for (const [index, { transaction, events }] of receipts.entries())
       if (events.some(({ kind, attributes }) => kind === 'evm.executed' && attributes.hash!.endsWith(transaction)))
-        names.push(standInName(standInForCall(block.transactions[index]!).hash));
+        names.push(standInName(standInForCall(block.transactions[index]!, summary.gasMax).hash));
     return names;
   },
 };

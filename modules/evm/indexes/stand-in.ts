@@ -13,7 +13,6 @@ import type { ChainId, Hash } from '../../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../../ledger/types/transaction.ts';
 import { hexOf, LEDGER_ADDRESS, numericChainId } from '../rules/addresses.ts';
 import { callIn } from '../rules/call.ts';
-import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
 import type { EthereumTransaction, Hex, Message } from '../rules/port.ts';
 
 const hashOf = (bytes: Bytes): bigint => BigInt(hexOf(keccak256(bytes)));
@@ -42,10 +41,10 @@ function standIn(chainId: ChainId, id: Hash, message: Omit<Message, 'accessList'
 }
 
 /** For the first call of a transaction that an account has signed. Its `from` is that account. */
-export function standInForCall(transaction: IdentifiedTransaction): EthereumTransaction {
+export function standInForCall(transaction: IdentifiedTransaction, gasMax: number): EthereumTransaction {
   const { chainId, sender, operations } = summaryOf(transaction);
   const call = operations.map(callIn).find(each => each !== null)!;
-  return standIn(chainId, transaction.id, { ...call, from: evmAddressOf(sender), gasLimit: TRANSACTION_GAS_MAX });
+  return standIn(chainId, transaction.id, { ...call, from: evmAddressOf(sender), gasLimit: gasMax });
 }
 
 /** For the last transaction of a block, which reports its payments. */

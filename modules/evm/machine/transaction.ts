@@ -6,7 +6,7 @@ import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import type { RecoverableSignature } from '../../../ledger/crypto/port.ts';
 import { allocatePooled, type Bytes, concatBytes, dataViewOf, EMPTY } from '../../../ledger/types/bytes.ts';
 import { hexOf } from '../rules/addresses.ts';
-import { TRANSACTION_GAS_MAX } from '../rules/gas.ts';
+import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import type { EthereumTransaction, Hex, Machine } from '../rules/port.ts';
 import { check, Invalid, listPrefix, RlpList } from './rlp.ts';
 import { WORD_BYTES, wordAt, writeWord } from './words.ts';
@@ -77,7 +77,7 @@ function decode(raw: Bytes, from: Hex): EthereumTransaction {
     nonce,
     fees,
     signedGasLimit,
-    gasLimit: Math.min(Number(signedGasLimit), TRANSACTION_GAS_MAX),
+    gasLimit: Math.min(Number(signedGasLimit), ETHEREUM_GAS_MAX),
     from,
     to: to.length === 0 ? null : hexOf(to),
     value,

@@ -1,6 +1,7 @@
 /** What this module does in each block, besides its operations. */
 import type { BlockContext, OpenBlock } from '../../../ledger/module/module.ts';
 import { ETHEREUM_HEADERS } from '../../../ledger/rules-version.ts';
+import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import { unloggedIn } from './balance-events.ts';
@@ -16,6 +17,7 @@ class SummedBlock implements OpenBlock {
   readonly #since: number;
   readonly #number: number;
   readonly #parentHash: Hex;
+  readonly #gasMax: number;
   readonly #bloom = new Bloom();
   #gasUsed = 0;
   #hasRuns = false;
@@ -31,6 +33,8 @@ class SummedBlock implements OpenBlock {
     this.#since = before?.since ?? height;
     this.#number = before === null ? height : before.number + 1;
     this.#parentHash = before === null ? `0x${parent.id}` : ethereumHash(parent, before);
+    // At the end of the block, the state has that of the next one.
+    this.#gasMax = parametersOf(state).gasMax;
     this.#hasPayments = height === 1;
     blockHashes.set(state, this.#parentHash, height - 1);
   }
@@ -57,6 +61,7 @@ class SummedBlock implements OpenBlock {
       number: this.#number,
       parentHash: this.#parentHash,
       bloom: hasPayments ? FULL_BLOOM : this.#bloom.bytes,
+      gasMax: this.#gasMax,
       gasUsed: this.#gasUsed,
       hasRuns: this.#hasRuns,
       hasPayments,

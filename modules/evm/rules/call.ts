@@ -1,13 +1,14 @@
 import { type Context, done, type Outcome, operation, refuse, weightSoFar } from '../../../ledger/module/operation.ts';
 import { EVM_SINCE, GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
 import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
+import { parametersUnder } from '../../../ledger/system/validators/parameters.ts';
 import { bigUint, bytes, decodeTrusted, option, struct } from '../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import { type Operation, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { evmAddress } from './addresses.ts';
 import { emitExecution, outputText } from './events.ts';
 import { execute, FREE_WEIGHT } from './execute.ts';
-import { GAS_PER_WEIGHT, gasLimitMin, TRANSACTION_GAS_MAX } from './gas.ts';
+import { GAS_PER_WEIGHT, gasLimitMin } from './gas.ts';
 import { linkAccount } from './link.ts';
 import { type Message, NO_GAS_LEFT } from './port.ts';
 import { evmAccounts, senders } from './state.ts';
@@ -17,10 +18,10 @@ import { hasCode } from './world.ts';
 const SPARE_WEIGHT = 30_000;
 
 /** The calls of a transaction share one budget: a run cannot be stopped when the transaction reaches its limit. */
-function budgetAfter(weight: number): { readonly gasLimit: number; readonly freeWeight: number } {
+function budgetAfter(weight: number, gasMax: number): { readonly gasLimit: number; readonly freeWeight: number } {
   const freeWeight = FREE_WEIGHT - Math.max(0, weight - SPARE_WEIGHT);
   return {
-    gasLimit: TRANSACTION_GAS_MAX + Math.min(0, freeWeight) * GAS_PER_WEIGHT,
+    gasLimit: gasMax + Math.min(0, freeWeight) * GAS_PER_WEIGHT,
     freeWeight: Math.max(0, freeWeight),
   };
 }
@@ -38,7 +39,8 @@ function applyCall(context: Context, { to, data, value }: Call): Outcome {
   if (evmAccounts.get(state, from)?.codeHash) return refuse('HALTED');
   linkAccount(context, sender.address);
   const isVersion6 = rulesVersion < GAS_LIMITS_RUNS;
-  const { gasLimit, freeWeight } = budgetAfter(isVersion6 ? 0 : weightSoFar(context));
+  const { gasMax } = parametersUnder(state, rulesVersion);
+  const { gasLimit, freeWeight } = budgetAfter(isVersion6 ? 0 : weightSoFar(context), gasMax);
   const message: Message = { from, to, data, value, gasLimit, accessList: [] };
   if (!isVersion6 && gasLimit < gasLimitMin(message)) return refuse('TOO_MUCH_WORK');
   const run = runToCompletion(execute(context, message, { freeWeight }));

@@ -10,7 +10,7 @@ import { assert } from '../../../ledger/types/assert.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { numericChainId, ZERO_ADDRESS } from './addresses.ts';
 import { type Execution, executionOf } from './execution.ts';
-import { BLOCK_GAS_MAX, GAS_PER_WEIGHT, intrinsicGas, TRANSACTION_GAS_MAX, USED_GAS_PER_WEIGHT } from './gas.ts';
+import { blockGasMax, ETHEREUM_GAS_MAX, GAS_PER_WEIGHT, intrinsicGas, USED_GAS_PER_WEIGHT } from './gas.ts';
 import { blockHashes } from './headers.ts';
 import { errorOutput, type NativeContext } from './native/abi.ts';
 import { type Environment, type Message, type RunOptions, StepTooHeavy } from './port.ts';
@@ -22,17 +22,17 @@ import { LedgerWorld } from './world.ts';
  * transaction that reached that would be undone with its nonce, and anyone could send it again.
  */
 export const FREE_WEIGHT = 120_000;
-export const RUN_WEIGHT_MAX = FREE_WEIGHT + TRANSACTION_GAS_MAX / GAS_PER_WEIGHT;
+export const runWeightMax = (gasMax: number): number => FREE_WEIGHT + gasMax / GAS_PER_WEIGHT;
 
 const environmentOf = (
   { chainId, height, time, state }: NativeContext,
-  { codeBytesMax, firstBlockNumber }: Parameters,
+  { codeBytesMax, firstBlockNumber, gasMax }: Parameters,
 ): Environment => ({
   fork: 'osaka',
   chainId: numericChainId(chainId),
   number: BigInt(firstBlockNumber + height),
   timestamp: BigInt(Math.floor(time / 1_000)),
-  gasLimit: BigInt(BLOCK_GAS_MAX),
+  gasLimit: BigInt(blockGasMax(gasMax)),
   gasPrice: 0n,
   baseFee: 0n,
   coinbase: ZERO_ADDRESS,
@@ -55,9 +55,11 @@ export function* execute(
   // Only our own interpreter can be traced.
   if (context.rulesVersion < GAS_LIMITS_RUNS && tracer === undefined) {
     // Its whole run is one step.
-    if (stepWeightMax < RUN_WEIGHT_MAX) throw new StepTooHeavy();
+    if (stepWeightMax < runWeightMax(ETHEREUM_GAS_MAX)) throw new StepTooHeavy();
     return executeVersion6(state, world, { ...environment, blockHash: () => 0n }, message);
   }
+  // The ledger's limit has room for Ethereum's gas only.
+  state.meter.allow(Math.ceil((chosen.gasMax - ETHEREUM_GAS_MAX) / GAS_PER_WEIGHT));
   const before = state.meter.weight;
   const gas = message.gasLimit - intrinsicGas(message);
   const run = yield* machine.run(world, environment, message, { gas, freeWeight, stepWeightMax, tracer });

@@ -1,14 +1,15 @@
 /** Gas is free, and only limits a transaction. The costs are those of Ethereum's fork Osaka. */
+import { PARAMETERS_DEFAULT } from '../../../ledger/system/validators/parameters.ts';
 import type { Message } from './port.ts';
 
-/** EIP-7825. */
-export const TRANSACTION_GAS_MAX = 2 ** 24;
+/** That of EIP-7825. A transaction has it unless a vote has raised `contracts.gasMax`. */
+export const ETHEREUM_GAS_MAX = PARAMETERS_DEFAULT.gasMax;
 /** Each so much gas weighs 1. Beyond the free weight of a run, each further unit of weight costs as much. */
 export const GAS_PER_WEIGHT = 200;
 /** A run weighs at least 1 for so much of all the gas that it has used. */
 export const USED_GAS_PER_WEIGHT = 400;
 /** The weight of a full block, as gas, and one more transaction. */
-export const BLOCK_GAS_MAX = 200_000 * USED_GAS_PER_WEIGHT + TRANSACTION_GAS_MAX;
+export const blockGasMax = (gasMax: number): number => 200_000 * USED_GAS_PER_WEIGHT + gasMax;
 export const CODE_BYTE_GAS = 200;
 
 const BASE_GAS = 21_000;

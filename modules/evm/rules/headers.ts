@@ -13,7 +13,7 @@ import type { IdentifiedHeader } from '../../../ledger/types/header.ts';
 import { type Height, height } from '../../../ledger/types/ids.ts';
 import { evmHash, hexOf, ZERO_ADDRESS, ZERO_HASH } from './addresses.ts';
 import { BLOOM_BYTES, bloomText } from './bloom.ts';
-import { BLOCK_GAS_MAX } from './gas.ts';
+import { blockGasMax, ETHEREUM_GAS_MAX } from './gas.ts';
 import type { Hex } from './port.ts';
 
 export interface Summary {
@@ -23,6 +23,8 @@ export interface Summary {
   readonly parentHash: Hex;
   /** null if there are no logs. */
   readonly bloom: Bytes | null;
+  /** What each of its transactions could have. */
+  readonly gasMax: number;
   readonly gasUsed: number;
   readonly hasRuns: boolean;
   /** Whether a last transaction reports the changes of balances that have no log of a run. */
@@ -36,6 +38,7 @@ export const summaries = entry(
     number: uint(),
     parentHash: evmHash,
     bloom: option(fixed(BLOOM_BYTES)),
+    gasMax: uint(),
     gasUsed: uint(),
     hasRuns: bool,
     hasPayments: bool,
@@ -48,6 +51,7 @@ export const genesisSummary = (state: StateReader): Summary => ({
   number: parametersOf(state).firstBlockNumber,
   parentHash: ZERO_HASH,
   bloom: null,
+  gasMax: ETHEREUM_GAS_MAX,
   gasUsed: 0,
   hasRuns: false,
   hasPayments: false,
@@ -77,7 +81,7 @@ export function ethereumHeader(
     logsBloom: bloomText(summary.bloom),
     difficulty: 0,
     number: summary.number,
-    gasLimit: BLOCK_GAS_MAX,
+    gasLimit: blockGasMax(summary.gasMax),
     gasUsed: summary.gasUsed,
     timestamp: Math.floor(header.time / 1_000),
     extraData: `0x${id}`,

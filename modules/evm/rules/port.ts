@@ -173,7 +173,7 @@ export interface TracedStep {
 
 /** A transaction as Ethereum's wallets sign it. */
 export interface EthereumTransaction extends Message {
-  /** The limit that was signed. `gasLimit` is no more than the network allows. */
+  /** The limit that was signed. `gasLimit` is no more than every network allows, and must cover the intrinsic gas. */
   readonly signedGasLimit: bigint;
   readonly raw: Bytes;
   readonly hash: Hex;

@@ -16,7 +16,7 @@ import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { bytesOf, keylessAccountOf, numericChainId } from './addresses.ts';
 import { emitExecution } from './events.ts';
 import { execute } from './execute.ts';
-import { gasLimitMin, TRANSACTION_GAS_MAX } from './gas.ts';
+import { ETHEREUM_GAS_MAX, gasLimitMin } from './gas.ts';
 import type { EthereumTransaction, Hex, Message } from './port.ts';
 import { nonceOf, senders } from './state.ts';
 
@@ -36,7 +36,13 @@ export function readTransaction(chainId: ChainId, raw: Bytes, from: Hex): Ethere
 }
 
 export const asksForTooMuchGas = ({ signedGasLimit }: EthereumTransaction, rulesVersion: number): boolean =>
-  rulesVersion < GAS_LIMITS_RUNS && signedGasLimit > TRANSACTION_GAS_MAX;
+  rulesVersion < GAS_LIMITS_RUNS && signedGasLimit > ETHEREUM_GAS_MAX;
+
+/** A transaction gets the gas that it asks for, or all that the network allows. */
+export const withGasUpTo = (transaction: EthereumTransaction, gasMax: number): Message => ({
+  ...transaction,
+  gasLimit: Math.min(Number(transaction.signedGasLimit), gasMax),
+});
 
 /** EIP-3860. */
 export function hasTooMuchInitCode(state: StateReader, { to, data }: Message, rulesVersion: number): boolean {
@@ -122,7 +128,8 @@ export const transact = operation({
       context.envelope instanceof EthereumEnvelope ? context.envelope : verified(open(sender.address, chainId, raw));
     const transaction = envelope?.transaction;
     if (!transaction || !isNext(state, transaction, rulesVersion)) return refuse('NOT_AUTHORISED', sender.address);
-    emitExecution(context, transaction.hash, transaction, runToCompletion(execute(context, transaction)));
+    const message = withGasUpTo(transaction, parametersUnder(state, rulesVersion).gasMax);
+    emitExecution(context, transaction.hash, message, runToCompletion(execute(context, message)));
     return done;
   },
 });

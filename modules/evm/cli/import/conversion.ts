@@ -6,8 +6,8 @@ import { IMPORTED_ENTRIES_MAX, type ImportedState } from '../../../../ledger/gen
 import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import {
   CODE_BYTES_LIMIT,
+  type GenesisParameters,
   PARAMETERS_DEFAULT,
-  type Parameters,
 } from '../../../../ledger/system/validators/parameters.ts';
 import { type Bytes, compareText } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
@@ -25,7 +25,7 @@ import type { ImportOptions } from './options.ts';
 
 export interface Conversion {
   readonly state: ImportedState;
-  readonly parameters: Parameters;
+  readonly parameters: GenesisParameters;
   readonly tokens: readonly ImportedToken[];
   /** As they are imported. */
   readonly accounts: readonly DumpedAccount[];

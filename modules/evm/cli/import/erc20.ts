@@ -12,7 +12,7 @@ import { FaultError } from '../../../../ledger/types/errors.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../../rules/addresses.ts';
 import { execute } from '../../rules/execute.ts';
-import { TRANSACTION_GAS_MAX } from '../../rules/gas.ts';
+import { ETHEREUM_GAS_MAX } from '../../rules/gas.ts';
 import { wordOf } from '../../rules/native/abi.ts';
 import type { Hex } from '../../rules/port.ts';
 import { decodeResult, ERC20, findFunction } from '../abi.ts';
@@ -40,7 +40,7 @@ export async function readErc20(
 
   function call(data: Hex): Hex {
     const context = { chainId, state: new Overlay(state), height: 0, time: genesisTime, limits, rulesVersion };
-    const message = { from: ZERO_ADDRESS, to: address, value: 0n, gasLimit: TRANSACTION_GAS_MAX, accessList: [] };
+    const message = { from: ZERO_ADDRESS, to: address, value: 0n, gasLimit: ETHEREUM_GAS_MAX, accessList: [] };
     const { outcome, output } = runToCompletion(execute(context, { ...message, data: bytesOf(data) }));
     return outcome === 'success' ? hexOf(output) : '0x';
   }

@@ -2,7 +2,7 @@ import { type Abi, erc20Abi } from 'viem';
 import { describe, expect, it } from 'vitest';
 import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import { freeze } from '../../../../ledger/system/tokens/freeze.ts';
-import { parameters, parametersOf } from '../../../../ledger/system/validators/parameters.ts';
+import { PARAMETERS_DEFAULT, parameters, parametersOf } from '../../../../ledger/system/validators/parameters.ts';
 import { proposeEther } from '../../../../ledger/system/validators/propose-ether.ts';
 import { vote } from '../../../../ledger/system/validators/vote.ts';
 import { bytesOf, keylessAccountOf, tokenAddressOf } from '../../../../modules/evm/rules/addresses.ts';
@@ -99,6 +99,6 @@ it('lets code be as large as the parameters say', () => {
   const deployment = messageTo(null, '0x6175306000f3');
   const { state } = worldWith();
   expect(transactOn(state, deployment).reason).toBe('max code size exceeded');
-  parameters.set(state, { ether: null, codeBytesMax: 30_000, firstBlockNumber: 0 });
+  parameters.set(state, { ...PARAMETERS_DEFAULT, codeBytesMax: 30_000 });
   expect(transactOn(state, deployment).outcome).toBe('success');
 });
