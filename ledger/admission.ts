@@ -5,18 +5,21 @@
  */
 
 import type { BlockState } from './block-state.ts';
+import { hasReserveLeft, mayUseReserve } from './budget/reserve.ts';
+import { DailyUse, nextDayAt } from './budget/use.ts';
 import { type ChainConfig, configAfter, type Voted } from './chain-config.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
 import type { LedgerModule } from './module/module.ts';
 import type { Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
 import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
+import { BYTES_BUDGETED } from './rules-version.ts';
 import { type SenderCache, type SenderState, senderStateOf } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
 import { hasThresholdKeys } from './system/members/account.ts';
 import type { Address } from './types/address.ts';
 import { decodeInPlace } from './types/codec.ts';
 import { err, ok, type Result } from './types/errors.ts';
-import type { ChainId, Millis, TransactionId } from './types/ids.ts';
+import type { ChainId, MemberId, Millis, TransactionId } from './types/ids.ts';
 import type { Succession } from './types/succession.ts';
 import { type IdentifiedTransaction, type Operation, summaryOf, type TransactionSummary } from './types/transaction.ts';
 
@@ -44,6 +47,8 @@ export interface AdmissionContext {
   /** The version of the ledger's rules that the block follows. */
   readonly rulesVersion: number;
   readonly voted: Voted;
+  /** What members have used of their budgets on the day of `time`. */
+  readonly use: DailyUse;
 }
 
 export const createAdmissionContext = (parent: BlockState, time: Millis): AdmissionContext => ({
@@ -53,6 +58,7 @@ export const createAdmissionContext = (parent: BlockState, time: Millis): Admiss
   time,
   rulesVersion: parent.rulesVersion,
   voted: parent.voted,
+  use: new DailyUse(parent.tree, time),
 });
 
 /**
@@ -75,6 +81,7 @@ export type RefusalCode =
   | 'WRONG_KEYS'
   | 'NOT_AUTHORISED'
   | 'OFFLINE_FULL'
+  | 'OVER_BUDGET'
   | 'AFTER_NOT_RECORDED'
   | 'NONCE_USED'
   | 'NONCE_AHEAD';
@@ -154,7 +161,7 @@ export const isOffline = (rules: Rules, { validUntil }: TransactionSummary, time
  * Checks expiry, uniqueness and sender. Refuses, in this order: UNKNOWN_OPERATION (the network does not yet follow the
  * rules that introduced it), EXPIRED, BEYOND_WINDOW, DUPLICATE, UNKNOWN_SENDER, WRONG_KEYS (a signature is not by a key
  * of the account, or the number of signatures is not its threshold), what an {@link Envelope} is refused for,
- * NOT_AUTHORISED (no `submit` role), OFFLINE_FULL.
+ * NOT_AUTHORISED (no `submit` role), OFFLINE_FULL, OVER_BUDGET (concerns the time at which the next day begins).
  */
 export function checkAgainstState(
   rules: Rules,
@@ -183,8 +190,17 @@ export function checkAgainstState(
   }
   if (isOffline(rules, summary, time) && countOfflineIds(context.state, address, time) >= limits.offlineTransactionsMax)
     return refusal('OFFLINE_FULL', address);
+  if (isBudgetSpent(rules, context, sender.member)) {
+    const isExempt = mayUseReserve(rules.operations, summary.operations, sender) && hasReserveLeft(context.use, sender);
+    if (!isExempt) return refusal('OVER_BUDGET', nextDayAt(time));
+  }
   return ok(sender);
 }
+
+/** The transaction that reaches the budget is valid, so that none is too large for it, and none has to be undone. */
+export const isBudgetSpent = (rules: Rules, context: AdmissionContext, member: MemberId): boolean =>
+  context.rulesVersion >= BYTES_BUDGETED &&
+  context.use.ofMember(member).bytes >= configAfter(rules, context).budget.bytesPerDay;
 
 /** The `validUntil` of an envelope is a multiple of this. */
 export const envelopeStepMs = ({ windowMs }: Limits): Millis => Math.min(60_000, Math.ceil(windowMs / 4));

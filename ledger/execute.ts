@@ -16,13 +16,21 @@ import {
   type TransactionRefusal,
 } from './admission.ts';
 import type { BlockState } from './block-state.ts';
+import { receiptBytes } from './budget/measure.ts';
+import { DailyUse } from './budget/use.ts';
 import { type ChainConfig, configAfter } from './chain-config.ts';
 import { extendDedupWindow } from './dedup-window.ts';
 import { clipConcerns, createEventCollector } from './event-collector.ts';
 import type { OpenBlock } from './module/module.ts';
 import { type Context, type Outcome, refuse, type Sender } from './module/operation.ts';
 import { storeOfflineId } from './offline-transactions.ts';
-import { ACCESSES_LIMITED, LONG_RECEIPTS, TRANSACTION_WEIGHT_LIMITED, WEIGHT_LIMITED } from './rules-version.ts';
+import {
+  ACCESSES_LIMITED,
+  BYTES_BUDGETED,
+  LONG_RECEIPTS,
+  TRANSACTION_WEIGHT_LIMITED,
+  WEIGHT_LIMITED,
+} from './rules-version.ts';
 import { changesSenderRecord, senderCacheAfter } from './sender-cache.ts';
 import { AccessLimitError, type Meter, type Work } from './state/meter.ts';
 import { type ChangeSizes, FEW_WRITES_BYTES_MAX, Overlay } from './state/overlay.ts';
@@ -145,7 +153,8 @@ export class BlockExecution {
     this.#successors = successors;
     const dedupWindow = extendDedupWindow(parent.dedupWindow, time, this.#ids);
     const { senders, rulesVersion, voted } = parent;
-    this.#admission = { state: this.#state, senders, dedupWindow, time, rulesVersion, voted };
+    const use = new DailyUse(parent.tree, time);
+    this.#admission = { state: this.#state, senders, dedupWindow, time, rulesVersion, voted, use };
     const context = { state: this.#state, height: this.#height, rulesVersion, parent };
     this.#openBlocks = rules.modules.flatMap(module => module.openBlock?.(context) ?? []);
   }
@@ -216,6 +225,10 @@ export class BlockExecution {
     state.meter.stop();
     for (const block of this.#openBlocks) block.add(receipt);
     this.#weight += state.meter.weight;
+    if (rulesVersion >= BYTES_BUDGETED) {
+      const bytes = transaction.size + receiptBytes(receipt) + state.storedBytesSince(checkpoint);
+      this.#admission.use.charge(sender, bytes, config.budget.bytesPerDay);
+    }
     // The next transaction must see a changed record, and the states that share the cache must not.
     if (state.wroteSince(checkpoint, changesSenderRecord)) {
       const keys = state.keysSince(checkpoint).filter(changesSenderRecord);
@@ -243,6 +256,7 @@ export class BlockExecution {
   finish(): ExecutionResult {
     const state = this.#state;
     for (const block of this.#openBlocks) block.close();
+    this.#admission.use.writeTo(state);
     return {
       transactions: this.#transactions,
       receipts: this.#receipts,

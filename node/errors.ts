@@ -91,6 +91,13 @@ export const ERRORS = {
       'this account has the maximum number of transactions beyond the ordinary window: choose an earlier ' +
       'validUntil',
   },
+  OVER_BUDGET: {
+    number: -32005,
+    status: 429,
+    hint:
+      'wait until then, or have the validators raise budget.bytesPerDay; quorate members budget shows the use; ' +
+      'suspending, voting and replacing keys still work, from a reserve for each account',
+  },
   TOO_MANY_SUBSCRIPTIONS: {
     number: -32005,
     status: 429,
@@ -338,10 +345,17 @@ export interface LedgerRefusal {
 
 /** Converts a refusal by a rule of the ledger to a fault. */
 export function refusalFault({ code, concerns: raw }: LedgerRefusal): Fault {
+  if (code === 'OVER_BUDGET') return overBudget(formatTimestamp(Number(raw)));
   const concerns = concernsValidity(code) ? formatTimestamp(Number(raw)) : raw;
   const message = concerns === '' ? `refused: ${code}` : `refused: ${code} (${concerns})`;
   return { code, message, hint: hintOf(code), data: { concerns } };
 }
+
+/** It has no `retryAfterMs`, with which clients would try again by themselves, for hours. */
+const overBudget = (resumesAt: string): Fault =>
+  fault('OVER_BUDGET', `the sender's member has used up its budget of bytes, and can go on at ${resumesAt}`, {
+    data: { resumesAt },
+  });
 
 const hintOf = (code: string): string => rows.get(code)?.hint ?? 'docs/protocol/README.md says what this code means';
 

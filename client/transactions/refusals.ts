@@ -10,6 +10,7 @@ import { subjectOf } from './transaction.ts';
 /** Codes with which a transaction is not admitted at all. */
 const OF_ADMISSION: ReadonlyMap<string, string> = new Map([
   ['UNKNOWN_SENDER', 'no member has registered this account, so it can receive but not send'],
+  ['OVER_BUDGET', 'the member has used up its budget of bytes for the day'],
   ['WRONG_KEYS', 'the account needs the signatures of other keys'],
 ]);
 

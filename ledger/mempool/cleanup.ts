@@ -4,9 +4,11 @@ import {
   checkAgainstState,
   checkDependency,
   checkSize,
+  isBudgetSpent,
   isOffline,
   type Rules,
 } from '../admission.ts';
+import { nextDayAt } from '../budget/use.ts';
 import { configAfter } from '../chain-config.ts';
 import type { Millis, TransactionId } from '../types/ids.ts';
 import { summaryOf } from '../types/transaction.ts';
@@ -41,6 +43,7 @@ export function cleanUp(
   if (context.time >= pool.nextSweep) sweep(pool, context.time, drop);
   for (const id of [...pool.suspects]) dropIfUnrecordable(pool.all.get(id)!);
   pool.suspects.clear();
+  reviewOverBudget(rules, pool, now, context, dropIfUnrecordable);
   reviewHeld(pool, context, dropIfUnrecordable);
   // The age of the oldest transaction triggers new blocks. One that no block can record must not keep triggering them.
   while (pool.ready.first !== null) if (!dropIfUnrecordable(pool.ready.first.member)) break;
@@ -50,7 +53,7 @@ export function cleanUp(
 /**
  * Returns whether the next block could not record a transaction. Reasons that pass with time do not count: its
  * `validUntil` is too far ahead of `context`, which is old while a node catches up, or the transaction that it waits
- * for is not recorded yet.
+ * for is not recorded yet, or the budget that is spent is that of a day which is over.
  */
 function isUnrecordable(
   rules: Rules,
@@ -66,7 +69,27 @@ function isUnrecordable(
   if (checked.ok) return readyLink !== null && !checkDependency(rules, context, transaction).ok;
   const { code } = checked.error;
   if (code === 'OFFLINE_FULL') return readyLink !== null && isOffline(rules, summaryOf(transaction), now);
+  if (code === 'OVER_BUDGET') return now < nextDayAt(context.time);
   return code !== 'BEYOND_WINDOW';
+}
+
+/**
+ * Checks all transactions of the members whose budget is newly spent. Once is enough: from then on, only those that may
+ * use the reserve are admitted.
+ */
+function reviewOverBudget(
+  rules: Rules,
+  pool: PoolContents,
+  now: Millis,
+  context: AdmissionContext,
+  dropIfUnrecordable: (waiting: Waiting) => boolean,
+): void {
+  const members = now < nextDayAt(context.time) ? [...pool.queues.byMember.keys()] : [];
+  const spent = new Set(members.filter(member => member !== null && isBudgetSpent(rules, context, member)));
+  const due = new Set([...spent].filter(member => !pool.overBudget.has(member)));
+  pool.overBudget = spent;
+  if (due.size === 0) return;
+  for (const waiting of pool.all.values()) if (due.has(waiting.queue.owner.member)) dropIfUnrecordable(waiting);
 }
 
 /** No block is offered a held transaction. Without this, those of a suspended account would stay for weeks. */

@@ -2,7 +2,7 @@
 
 import type { Ordering } from '../admission.ts';
 import type { InvalidTransaction } from '../execute.ts';
-import type { Millis, TransactionId } from '../types/ids.ts';
+import type { MemberId, Millis, TransactionId } from '../types/ids.ts';
 import { append, appendLink, type Link, type LinkedList, remove } from '../types/support/linked-list.ts';
 import { type IdentifiedTransaction, summaryOf } from '../types/transaction.ts';
 import { Envelopes } from './envelopes.ts';
@@ -31,6 +31,8 @@ export class PoolContents {
   leftOut: Waiting | null = null;
   /** The block time from which on the pool may have expired transactions. */
   nextSweep: Millis = Number.POSITIVE_INFINITY;
+  /** The members in the pool whose budget was spent after the last final block. Their transactions were checked then. */
+  overBudget: ReadonlySet<MemberId | null> = new Set();
   backlog = 0;
   readonly #senderBacklogMax: number;
 

@@ -136,6 +136,10 @@ export interface OperationDefinition<P = unknown> {
   readonly weighsItsEvents?: true;
   /** Set if nodes keep what it has read from earlier operations of its block, so that they can run it again alone. */
   readonly isTraceable?: true;
+  /** Set if it suspends, votes or replaces keys: a member can send it when its budget of bytes is spent. */
+  readonly usesReserve?: true;
+  /** Whether it only stores a name under which its transaction is done once. That may precede what uses the reserve. */
+  isIdempotencyKey?(payload: P, sender: Address): boolean;
   /** Returns null if the payload cannot be from that sender on that network. The result is kept while it waits. */
   openEnvelope?(payload: P, transaction: { readonly chainId: ChainId; readonly sender: Address }): Envelope | null;
   readonly schema: Codec<P>;

@@ -93,6 +93,8 @@ class Cell {
   readonly base: Content;
   content: Content;
   written = false;
+  /** The call of {@link Overlay.storedBytesSince} that has counted it last. */
+  countedIn = 0;
 
   constructor(key: string, base: Content) {
     this.key = key;
@@ -126,6 +128,7 @@ export class Overlay implements StateReader {
   readonly #undoContents: Content[] = [];
   /** How many entries of the undo log are valid. The arrays keep their room for the next transaction. */
   #undoCount = 0;
+  #counts = 0;
   /** While it watches: the cells that were accessed, with the content that each had then. */
   #watched: Map<Cell, Content> | null = null;
 
@@ -225,6 +228,24 @@ export class Overlay implements StateReader {
       if (old.encoded() === null) longKeyBytes += Math.max(0, key.length - ORDINARY_KEY_BYTES);
     }
     return { entries, replacedBytes, writtenBytes, longKeyBytes };
+  }
+
+  /**
+   * Returns the size of the entries that were written or deleted since `checkpoint`, each once. A value counts as the
+   * middle of its step of {@link BYTES_PER_WEIGHT}, which is the same whether it is encoded yet or not. An entry that
+   * replaces another counts too: nodes that keep past states store both.
+   */
+  storedBytesSince(checkpoint: number): number {
+    const count = ++this.#counts;
+    let bytes = 0;
+    for (let i = checkpoint; i < this.#undoCount; i++) {
+      const cell = this.#undoCells[i]!;
+      if (cell.countedIn === count) continue;
+      cell.countedIn = count;
+      const length = cell.content.knownLength();
+      bytes += cell.key.length + length - (length % BYTES_PER_WEIGHT) + BYTES_PER_WEIGHT / 2;
+    }
+    return bytes;
   }
 
   rollback(checkpoint: number): void {

@@ -5,6 +5,7 @@
  */
 
 import { type AdmissionContext, checkAgainstState, type Rules, wasRecorded } from '../../ledger/admission.ts';
+import { asOpenRefusal } from '../../ledger/budget/open-refusal.ts';
 import { configAfter } from '../../ledger/chain-config.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
@@ -153,7 +154,10 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
     if (wasRecorded(rules, context, id)) return { type: 'refused', fault: withoutReceipt(id) };
     if (taken === null) return { type: 'admitted', id };
     const sender = checkAgainstState(rules, context, taken);
-    return sender.ok ? pendingOutcome(id, taken) : { type: 'refused', fault: refusalOf(taken, sender.error) };
+    if (sender.ok) return pendingOutcome(id, taken);
+    const refused = refusalOf(taken, sender.error);
+    const isOpen = refused.code === 'OVER_BUDGET';
+    return { type: 'refused', fault: isOpen ? asOpenRefusal(refused, id, summaryOf(taken).validUntil) : refused };
   }
 
   return { createReceiptLookup, refusalOf, forgottenDependency, explain, outcomeOf };

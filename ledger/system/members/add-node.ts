@@ -15,6 +15,7 @@ import { mayManage, startRepresentativeChange } from './permissions.ts';
  */
 export const addNode = operation({
   kind: 'members.addNode',
+  usesReserve: true,
   schema: struct({ key: publicKey, name, member: memberId, role: nodeRole }),
   refusals: [
     'NOT_AUTHORISED', // neither an administrator nor a manager of that member

@@ -8,6 +8,7 @@ import { mayManage, startRepresentativeChange } from './permissions.ts';
 /** Removes a node from the peer network, effective with this block. */
 export const removeNode = operation({
   kind: 'members.removeNode',
+  usesReserve: true,
   schema: struct({ key: publicKey }),
   refusals: [
     'UNKNOWN_NODE',

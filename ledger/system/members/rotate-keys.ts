@@ -10,6 +10,7 @@ import { accounts, formerKeys, holders, putAccount } from './account.ts';
  */
 export const rotateKeys = operation({
   kind: 'members.rotateKeys',
+  usesReserve: true,
   schema: struct({ holders }),
   refusals: [],
   overwrites: (_keys, sender) => `keys ${sender}`,

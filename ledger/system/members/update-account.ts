@@ -16,6 +16,7 @@ import {
 /** Sets the roles of an account, and suspends or reactivates it. */
 export const updateAccount = operation({
   kind: 'members.updateAccount',
+  usesReserve: true,
   schema: struct({ account: address, roles: roleSet, suspended: bool }),
   refusals: [
     'UNKNOWN_ACCOUNT',

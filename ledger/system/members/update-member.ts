@@ -9,6 +9,7 @@ import { hasNoVoter, startRepresentativeChange } from './permissions.ts';
 /** Sets the name and roles of a member. A member without roles has left. */
 export const updateMember = operation({
   kind: 'members.updateMember',
+  usesReserve: true,
   schema: struct({ member: memberId, name, roles: roleSet }),
   refusals: [
     'NOT_AUTHORISED',

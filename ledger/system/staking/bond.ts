@@ -22,6 +22,7 @@ import {
  */
 export const bond = operation({
   kind: 'staking.bond',
+  usesReserve: true,
   schema: struct({ validator: publicKey, amount: positiveAmount }),
   refusals: [
     'STAKING_OFF',

@@ -44,6 +44,7 @@ function addDeclaration(state: ModuleState, member: MemberId, validator: NodeId)
 export const declare = operation({
   kind: 'staking.declare',
   verifiesSignatures: true,
+  usesReserve: true,
   schema: struct({ validator: publicKey, name, signature: fixed(SIGNATURE_BYTES) }),
   refusals: [
     'STAKING_OFF',

@@ -31,6 +31,7 @@ function slashBond({ slashPercent }: StakingParams, bond: Bond, time: Millis): B
 export const slash = operation({
   kind: 'staking.slash',
   verifiesSignatures: true,
+  usesReserve: true,
   schema: equivocation,
   refusals: [
     'STAKING_OFF',

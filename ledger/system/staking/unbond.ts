@@ -13,6 +13,7 @@ import { accruedBond, bonded, LEAVING_MAX, ownBonders, stakes, withBond } from '
  */
 export const unbond = operation({
   kind: 'staking.unbond',
+  usesReserve: true,
   schema: struct({ validator: publicKey, amount: positiveAmount }),
   refusals: [
     'STAKING_OFF',

@@ -8,6 +8,7 @@ import { PROPOSAL_REFUSALS, proposeChange } from './propose.ts';
 export const proposeEngine = operation({
   kind: 'validators.proposeEngine',
   since: CONFIG_VOTED,
+  usesReserve: true,
   schema: struct(engineFields),
   refusals: PROPOSAL_REFUSALS,
   apply: (context, { engine }) => proposeChange(context, { type: 'engine', engine }),

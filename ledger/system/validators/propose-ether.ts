@@ -8,6 +8,7 @@ import { PROPOSAL_REFUSALS, proposeChange } from './propose.ts';
 export const proposeEther = operation({
   kind: 'validators.proposeEther',
   since: PARAMETERS_SINCE,
+  usesReserve: true,
   schema: struct(etherFields),
   refusals: PROPOSAL_REFUSALS,
   apply: (context, { token }) => proposeChange(context, { type: 'ether', token }),

@@ -8,6 +8,7 @@ import { PROPOSAL_REFUSALS, proposeChange } from './propose.ts';
 export const proposeParameters = operation({
   kind: 'validators.proposeParameters',
   since: CONFIG_VOTED,
+  usesReserve: true,
   schema: struct(parameterFields),
   refusals: PROPOSAL_REFUSALS,
   apply: (context, { values, from }) => proposeChange(context, { type: 'parameters', values, from }),

@@ -12,6 +12,7 @@ import { PROPOSAL_REFUSALS, proposeChange } from './propose.ts';
 export const proposeReplacement = operation({
   kind: 'validators.proposeReplacement',
   since: REPLACEMENTS_SINCE,
+  usesReserve: true,
   schema: struct(replacementFields),
   refusals: ['NOT_YOUR_VALIDATOR', ...PROPOSAL_REFUSALS],
   apply(context, { key, newKey }) {

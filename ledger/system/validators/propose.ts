@@ -70,6 +70,7 @@ export const PROPOSAL_REFUSALS: readonly string[] = [
  */
 export const propose = operation<{ readonly change: FirstChange }>({
   kind: 'validators.propose',
+  usesReserve: true,
   schema: struct({ change: firstChange }),
   refusals: PROPOSAL_REFUSALS,
   apply: (context, { change }) => proposeChange(context, change),

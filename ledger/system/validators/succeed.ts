@@ -15,6 +15,7 @@ import { activeSet, findValidator, putActiveSet } from './active-set.ts';
  */
 export const succeed = operation({
   kind: 'validators.succeed',
+  usesReserve: true,
   schema: struct({ keep: ascending(publicKey, VALIDATORS_MAX, compareText) }),
   refusals: [
     'NO_SUCCESSION', // this block is not a succession to these validators

@@ -7,6 +7,7 @@ import { castVote, VOTE_REFUSALS } from './tally.ts';
 /** Votes for an open proposal on behalf of the sender's member. */
 export const vote = operation({
   kind: 'validators.vote',
+  usesReserve: true,
   schema: struct({ proposal: hash }),
   refusals: [
     'NOT_AUTHORISED', // no `validate` role

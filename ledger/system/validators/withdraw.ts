@@ -9,6 +9,7 @@ import { findOpenProposal, proposals, removeProposal } from './proposal.ts';
  */
 export const withdraw = operation({
   kind: 'validators.withdraw',
+  usesReserve: true,
   schema: struct({ proposal: hash }),
   refusals: [
     'NOT_AUTHORISED', // no `validate` role

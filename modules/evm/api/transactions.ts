@@ -98,7 +98,7 @@ export function transactionMethods(ports: EvmPorts): Method[] {
       ],
       params: { transaction: data },
       result: hash,
-      errors: ['EVM_REFUSED', 'BUSY', 'POOL_FULL', 'MEMBER_FULL', 'SENDER_FULL', 'NOT_AUTHORISED'],
+      errors: ['EVM_REFUSED', 'BUSY', 'POOL_FULL', 'MEMBER_FULL', 'SENDER_FULL', 'NOT_AUTHORISED', 'OVER_BUDGET'],
       handler: ({ transaction }, context) => send(ports, lower(transaction), context),
     }),
     method({

@@ -1,7 +1,8 @@
 import { done, operation } from '../../../ledger/module/operation.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { option, struct } from '../../../ledger/types/codec.ts';
-import type { Millis } from '../../../ledger/types/ids.ts';
+import { HASH_LENGTH, type Millis } from '../../../ledger/types/ids.ts';
+import { idempotencyKey } from './idempotency.ts';
 import {
   authorityRefusal,
   type Condition,
@@ -31,6 +32,8 @@ export const put = operation({
   subject: ({ key }) => key,
   overwrites: ({ key }) => `key ${key}`,
   expires: ({ ttlMs }) => ttlMs !== null,
+  isIdempotencyKey: ({ key, value }, sender) =>
+    key.startsWith(idempotencyKey(sender, '')) && value.length <= HASH_LENGTH,
   apply(context, { key, value, ttlMs, condition }) {
     const { state, sender, time, emit } = context;
     const current = valueAt(state, key, time);

@@ -6,6 +6,7 @@ import { publicKeyOf } from '#crypto';
 import { balanceDirection } from '../../../client/reading/balance-change.ts';
 import type { Rules } from '../../../ledger/admission.ts';
 import type { BlockState } from '../../../ledger/block-state.ts';
+import { memberUses } from '../../../ledger/budget/use.ts';
 import { type Chain, createChain } from '../../../ledger/chain.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import { accountAddress, publicKeyText } from '../../../ledger/crypto/keys.ts';
@@ -283,6 +284,7 @@ export function rootOfOperations(tree: Tree) {
   const codeHashes = [...PREDEPLOYS.keys()].flatMap(at => evmAccounts.get(tree, at)?.codeHash ?? []);
   const keys = [
     summaries.path(),
+    ...genesisJson().members.map(({ id }) => memberUses.path(member(id))),
     ...Array.from({ length: 256 }, (_, height) => blockHashes.path(height)),
     ...[...PREDEPLOYS.keys()].map(at => evmAccounts.path(at)),
     ...codeHashes.map(hash => codes.path(hash)),

@@ -63,6 +63,7 @@ import {
   manager,
   member,
   op,
+  rootOfOperations,
   secretKey,
   type TestAccount,
   transaction,
@@ -226,7 +227,7 @@ function advance(world: World, block: readonly IdentifiedTransaction[], ms = 100
   const applied = block.filter((_, i) => receipts[i]!.succeeded);
   if (applied.length < block.length) {
     const without = applyTransactions(net.rules, world.state, applied, time).state;
-    expect(without.header.stateRoot, 'refused transactions change nothing').toBe(state.header.stateRoot);
+    expect(rootOfOperations(without.tree), 'refused transactions change nothing').toBe(rootOfOperations(state.tree));
   }
   const outcomes = receipts.flatMap(each => (each.succeeded ? each.events.map(({ kind }) => kind) : [each.code]));
   for (const each of outcomes) seen.add(each);

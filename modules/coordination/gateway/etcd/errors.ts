@@ -14,6 +14,7 @@ export class EtcdError extends Error {
 
 const DENIED = [status.PERMISSION_DENIED, 'permission denied'] as const;
 const TOO_MANY = [status.RESOURCE_EXHAUSTED, 'too many requests'] as const;
+const NO_SPACE = [status.RESOURCE_EXHAUSTED, 'mvcc: database space exceeded'] as const;
 const NO_LEADER = [status.UNAVAILABLE, 'no leader'] as const;
 
 /** Also by the codes of declined requests, and of faults. */
@@ -29,7 +30,7 @@ const ERRORS = {
   REVISION_COMPACTED: [status.OUT_OF_RANGE, 'mvcc: required revision has been compacted'],
   FUTURE_REVISION: [status.OUT_OF_RANGE, 'mvcc: required revision is a future revision'],
   TTL_TOO_LARGE: [status.OUT_OF_RANGE, 'too large lease TTL'],
-  NAMESPACE_FULL: [status.RESOURCE_EXHAUSTED, 'mvcc: database space exceeded'],
+  NAMESPACE_FULL: NO_SPACE,
   NO_LEASE: [status.NOT_FOUND, 'requested lease not found'],
   LEASE_EXISTS: [status.FAILED_PRECONDITION, 'lease already exists'],
   AUTH_NOT_ENABLED: [status.FAILED_PRECONDITION, 'authentication is not enabled'],
@@ -39,6 +40,7 @@ const ERRORS = {
   NOT_AUTHORISED: DENIED,
   BUSY: TOO_MANY,
   RATE_LIMITED: TOO_MANY,
+  OVER_BUDGET: NO_SPACE,
   NO_READ_QUORUM: NO_LEADER,
   NOT_CURRENT: NO_LEADER,
   OUTCOME_UNKNOWN: [status.UNAVAILABLE, 'request timed out'],

@@ -126,7 +126,7 @@ export class Writer {
     };
     const key = waitingAtMost(wallet.key, { timeoutMs: REQUEST_TIMEOUT_MS, signal });
     const sent = await Promise.resolve(signBody(createTransactionBody(draft), key))
-      .then(signed => submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal }))
+      .then(signed => submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal, awaitsExpiry: true }))
       .catch(error => (signal.aborted ? null : asVaultFault(error)));
     if (sent === null) return;
     this.#inFlight.delete(batch);

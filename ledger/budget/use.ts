@@ -1,0 +1,95 @@
+/** What members have made every node store on a day (docs/protocol/transactions.md, "The budget"). */
+
+import { entry } from '../module/entry.ts';
+import type { ModuleState, Sender } from '../module/operation.ts';
+import type { StateReader } from '../state/overlay.ts';
+import type { Address } from '../types/address.ts';
+import { struct, uint } from '../types/codec.ts';
+import type { MemberId, Millis } from '../types/ids.ts';
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+/** The number of the UTC day. */
+const dayOf = (time: Millis): number => Math.floor(time / DAY_MS);
+
+/** When the day after that of `time` begins. */
+export const nextDayAt = (time: Millis): Millis => (dayOf(time) + 1) * DAY_MS;
+
+export interface MemberUse {
+  readonly day: number;
+  readonly bytes: number;
+  /** What its accounts have drawn from the reserve. It is no part of `bytes`. */
+  readonly reserveBytes: number;
+}
+
+interface AccountUse {
+  readonly day: number;
+  readonly reserveBytes: number;
+}
+
+export const memberUses = entry(
+  struct<MemberUse>({ day: uint(), bytes: uint(), reserveBytes: uint() }),
+  (member: MemberId) => `transactions/use/${member}`,
+);
+
+const accountUses = entry(
+  struct<AccountUse>({ day: uint(), reserveBytes: uint() }),
+  (account: Address) => `transactions/reserve/${account}`,
+);
+
+/** The use on one day, as a state has it, and as the transactions of a block on top of it add to it. */
+export class DailyUse {
+  readonly #state: StateReader;
+  readonly #day: number;
+  readonly #members = new Map<MemberId, { bytes: number; reserveBytes: number; isChanged: boolean }>();
+  /** Only the accounts that have drawn on the reserve in this block. */
+  #accounts: Map<Address, number> | null = null;
+
+  /** `state` must not change, and must not be the block's overlay, where reads have a weight. */
+  constructor(state: StateReader, time: Millis) {
+    this.#state = state;
+    this.#day = dayOf(time);
+  }
+
+  ofMember(member: MemberId): Omit<MemberUse, 'day'> {
+    return this.#totalsOf(member);
+  }
+
+  reserveBytesOf(account: Address): number {
+    const counted = this.#accounts?.get(account);
+    if (counted !== undefined) return counted;
+    const stored = accountUses.get(this.#state, account);
+    return stored?.day === this.#day ? stored.reserveBytes : 0;
+  }
+
+  /** Counts a recorded transaction: against the budget while something is left of it, otherwise against the reserve. */
+  charge({ member, address }: Sender, bytes: number, bytesPerDay: number): void {
+    const totals = this.#totalsOf(member);
+    totals.isChanged = true;
+    if (totals.bytes < bytesPerDay) {
+      totals.bytes += bytes;
+      return;
+    }
+    totals.reserveBytes += bytes;
+    this.#accounts ??= new Map();
+    this.#accounts.set(address, this.reserveBytesOf(address) + bytes);
+  }
+
+  /** Writes what was charged, once for the whole block. */
+  writeTo(state: ModuleState): void {
+    const day = this.#day;
+    for (const [member, { bytes, reserveBytes, isChanged }] of this.#members)
+      if (isChanged) memberUses.set(state, { day, bytes, reserveBytes }, member);
+    for (const [account, reserveBytes] of this.#accounts ?? []) accountUses.set(state, { day, reserveBytes }, account);
+  }
+
+  #totalsOf(member: MemberId) {
+    const known = this.#members.get(member);
+    if (known !== undefined) return known;
+    const stored = memberUses.get(this.#state, member);
+    const today = stored?.day === this.#day ? stored : null;
+    const totals = { bytes: today?.bytes ?? 0, reserveBytes: today?.reserveBytes ?? 0, isChanged: false };
+    this.#members.set(member, totals);
+    return totals;
+  }
+}
