@@ -9,6 +9,7 @@ import { CLOCK_MUTANTS } from './clocks.ts';
 import { COLLECTION_MUTANTS } from './collections.ts';
 import { PAXOS_MUTANTS, RAFT_MUTANTS } from './crash-engines.ts';
 import { DEAL_MUTANTS } from './deals.ts';
+import { HANDOVER_MUTANTS } from './handover.ts';
 import { MEMBER_MUTANTS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PBFT_MUTANTS } from './pbft.ts';
@@ -23,6 +24,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...POW_MUTANTS,
   ...RAFT_MUTANTS,
   ...PAXOS_MUTANTS,
+  ...HANDOVER_MUTANTS,
   ...CLOCK_MUTANTS,
   ...SUCCESSION_MUTANTS,
   ...DEAL_MUTANTS,

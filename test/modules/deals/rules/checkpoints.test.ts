@@ -147,3 +147,16 @@ it('records checkpoints of a distrusted ledger, which allow no new payments', ()
 it('no block has a checkpoint before version 5 of the rules', () => {
   expect(trustingLedger(4).here.record(clerk, [checkpointing(at(1))])).toBeNull();
 });
+
+it.each([
+  [6, 'BAD_PROOF', 'BAD_PROOF'],
+  [7, 'ok', VALID],
+])('version %i answers the proofs of a ledger that has changed its engine with %s', (version, recorded, proven) => {
+  const older = { ...genesis, rulesVersion: 6 };
+  const moved = proofOf('honest', { genesisId: genesisId(older), epochs: [{ engine: 'raft', after: 2 }] });
+  const { trusts, records, provesFrom } = trustingLedger(version);
+  trusts([], older);
+  expect(records(at(1, moved))).toBe('ok');
+  expect(provesFrom(1, moved)).toBe(proven);
+  expect(records(unsigned(at(1, moved)), at(2, moved), at(3, moved))).toBe(recorded);
+});
