@@ -1,7 +1,7 @@
-/** Keeps a token alive: renews it whenever half of its remaining time has passed. */
+/** Keeps a token alive: renews it whenever half of the time that it was given has passed. */
 import type { Fault } from '../../ledger/types/errors.ts';
 import { objectOf } from '../rpc/untrusted-json.ts';
-import type { Send } from './http.ts';
+import type { Call, Reply, Send } from './http.ts';
 
 /** How soon a new token is noticed, and a failed renewal is repeated. */
 const TICK_MS = 500;
@@ -28,15 +28,20 @@ export class TokenRenewal {
   readonly #ports: RenewalPorts;
   readonly #stopped = new AbortController();
   #timer: NodeJS.Timeout | null = null;
+  #firstRound: Promise<void> | null = null;
   #lease: Lease | null = null;
 
   constructor(ports: RenewalPorts) {
     this.#ports = ports;
   }
 
-  /** Begins, unless it has begun. It keeps no process from ending. */
-  start(): void {
-    if (this.#timer === null) this.#schedule();
+  /**
+   * Begins, unless it has begun. Resolves after the first attempt, which is the only one that a short command has time
+   * for. The later ones keep no process from ending.
+   */
+  start(): Promise<void> {
+    this.#firstRound ??= this.#round();
+    return this.#firstRound;
   }
 
   stop(): void {
@@ -44,35 +49,45 @@ export class TokenRenewal {
     clearTimeout(this.#timer ?? undefined);
   }
 
-  #schedule(): void {
-    if (this.#stopped.signal.aborted) return;
-    this.#timer = setTimeout(async () => {
-      // Whoever needs a signature reports a vault that is down. This only has to try again.
-      await this.#tick().catch(() => {});
-      this.#schedule();
-    }, TICK_MS).unref();
+  async #round(): Promise<void> {
+    // Whoever needs a signature reports a vault that is down. This only has to try again.
+    await this.#tick().catch(() => {});
+    if (!this.#stopped.signal.aborted) this.#timer = setTimeout(() => this.#round(), TICK_MS).unref();
   }
 
   async #tick(): Promise<void> {
     const token = this.#ports.token();
     if (this.#lease?.token !== token) this.#lease = { token, dueAt: 0, ttlSeconds: null, hasWarned: false };
     const lease = this.#lease;
-    if (performance.now() < lease.dueAt) return;
-    const { signal } = this.#stopped;
-    const isKnown = lease.ttlSeconds !== null;
-    const call = isKnown ? { path: 'auth/token/renew-self', body: {} } : { path: 'auth/token/lookup-self' };
-    const { status, json, reason } = await this.#ports.send({ ...call, signal }, token);
+    if (lease.ttlSeconds === null && performance.now() >= lease.dueAt) await this.#lookUp(lease);
+    if (lease.ttlSeconds !== null && performance.now() >= lease.dueAt) await this.#renew(lease, lease.ttlSeconds);
+  }
+
+  async #lookUp(lease: Lease): Promise<void> {
+    const { data } = await this.#ask(lease, { path: 'auth/token/lookup-self' });
+    const { ttl, creation_ttl: given, expire_time: end } = objectOf(data);
+    if (typeof ttl !== 'number' || typeof given !== 'number') return;
+    lease.ttlSeconds = given;
+    lease.dueAt = end === null ? Number.POSITIVE_INFINITY : performance.now() + (ttl - given / 2) * 1_000;
+  }
+
+  async #renew(lease: Lease, earlierSeconds: number): Promise<void> {
+    const { auth } = await this.#ask(lease, { path: 'auth/token/renew-self', body: {} });
+    const seconds = objectOf(auth).lease_duration;
+    if (typeof seconds !== 'number') return;
+    if (seconds < earlierSeconds) this.#warn(lease, `the token reaches its maximum lifetime, and ends in ${seconds} s`);
+    lease.ttlSeconds = seconds;
+    lease.dueAt = performance.now() + (seconds * 1_000) / 2;
+  }
+
+  /** Returns an empty answer if the request has failed. */
+  async #ask(lease: Lease, call: Call): Promise<Reply['json']> {
+    const { status, json, reason } = await this.#ports.send({ ...call, signal: this.#stopped.signal }, lease.token);
     if (status === 400 || status === 403) {
       lease.dueAt = performance.now() + DENIED_PAUSE_MS;
       this.#warn(lease, `the token cannot be renewed: ${reason}`);
     }
-    const seconds = isKnown ? objectOf(json.auth).lease_duration : objectOf(json.data).ttl;
-    if (status !== 200 || typeof seconds !== 'number') return;
-    if (isKnown && seconds < lease.ttlSeconds!)
-      this.#warn(lease, `the token reaches its maximum lifetime, and ends in ${seconds} s`);
-    const isEndless = !isKnown && objectOf(json.data).expire_time === null;
-    lease.ttlSeconds = seconds;
-    lease.dueAt = isEndless ? Number.POSITIVE_INFINITY : performance.now() + (seconds * 1_000) / 2;
+    return status === 200 ? json : {};
   }
 
   #warn(lease: Lease, message: string): void {

@@ -75,13 +75,13 @@ export class Vault {
   }
 
   async #attempt(call: Call): Promise<Reply> {
-    this.#renewal.start();
     const token = this.#settings.token();
     const reply = await this.#send(call, token);
     if (reply.status === 403) throw new FaultError(await this.#denial(call, token));
     const fault = serverFault(this.address, reply);
     if (fault !== null) throw new FaultError(fault);
     this.#reportedWait = null;
+    await this.#renewal.start();
     return reply;
   }
 
