@@ -78,7 +78,10 @@ export async function findVaultKey(vault: Vault, name: string, waiting?: Waiting
   return new VaultKey(vault, { ...wanted, publicKey: publicKeyIn(description, wanted) });
 }
 
-/** Has the vault generate a key. Throws VAULT_KEY_EXISTS unless it is new, and the faults of {@link findVaultKey}. */
+/**
+ * Has the vault generate a key. Throws VAULT_KEY_EXISTS if there is one, and the faults of {@link findVaultKey}. Callers
+ * that create the same name at the same moment get the same key: the vault does not say which of them was first.
+ */
 export async function createVaultKey(vault: Vault, name: string, waiting?: Waiting): Promise<VaultKey> {
   const { path, version = 1 } = checkedName(name);
   if ((await describe(vault, path, waiting)) !== null) throw keyExists(path);
@@ -86,8 +89,6 @@ export async function createVaultKey(vault: Vault, name: string, waiting?: Waiti
   const reply = await vault.request({ path: endpoint(path, 'keys'), body: { type: 'ed25519' } }, waiting);
   if (isMissing(reply)) throw keyMissing(path);
   dataOf(reply);
-  // The vault only warns if somebody else has been faster.
-  if (String(reply.json.warnings).includes('already existed')) throw keyExists(path);
   return (await findVaultKey(vault, path, waiting)) ?? Promise.reject(keyMissing(path));
 }
 

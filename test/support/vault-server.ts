@@ -15,6 +15,8 @@ export interface VaultServer {
   readonly environment: Readonly<Record<'PATH' | 'HOME' | 'VAULT_ADDR' | 'VAULT_CACERT' | 'VAULT_TOKEN', string>>;
   /** Runs a script as the vault's administrator. */
   run(script: string): Promise<string>;
+  /** SIGSTOP makes it a vault that takes requests and does not answer, until SIGCONT. */
+  signal(name: 'SIGSTOP' | 'SIGCONT'): void;
   kill(): Promise<void>;
   start(): Promise<void>;
   unseal(): Promise<void>;
@@ -31,7 +33,10 @@ export async function startVault(): Promise<VaultServer> {
   const listener = { address, cluster_address: `127.0.0.1:${ports!.peer}`, tls_cert_file: cert, tls_key_file: key };
   const config = { storage: { file: { path: join(directory, 'data') } }, listener: { tcp: listener } };
   writeFileSync(join(directory, 'config.json'), JSON.stringify({ ...config, disable_mlock: true }));
+  // A developer's own variables, such as BAO_ADDR, would send the tests to another vault.
+  const inherited = Object.keys(process.env).filter(name => /^(VAULT|BAO)_/.test(name));
   const environment = {
+    ...Object.fromEntries(inherited.map(name => [name, ''])),
     PATH: `${programs}:${process.env.PATH}`,
     HOME: directory,
     VAULT_ADDR: `https://${address}`,
@@ -60,5 +65,5 @@ export async function startVault(): Promise<VaultServer> {
   environment.VAULT_TOKEN = initial.root_token;
   const unseal = async (): Promise<void> => void (await run(`vault operator unseal ${initial.unseal_keys_hex[0]}`));
   await unseal();
-  return { environment, run, kill, start, unseal };
+  return { environment, run, signal: name => void server.kill(name), kill, start, unseal };
 }
