@@ -465,12 +465,18 @@ it('a token that only short commands use is renewed', async () => {
   const vault = await startVault();
   const shell = new Shell(vault);
   await shell.asAdministrator(POLICY + CREATE_WALLET);
-  // This leaves an hour of the token's three days.
-  const VAULT_TOKEN = await vault.run('vault token create -policy=quorate-alice -ttl=72h -field=token');
-  await shell.run('vault token renew -increment=1h', { VAULT_TOKEN });
+  const setPeriod = (period: string) => vault.run(`vault write auth/token/roles/job token_period=${period}`);
+  await setPeriod('72h');
+  const VAULT_TOKEN = await vault.run('vault token create -role=job -policy=quorate-alice -field=token');
+  // This leaves an hour of the token's three days, without the wait.
+  await setPeriod('1h');
+  await shell.run('vault token renew', { VAULT_TOKEN });
+  await setPeriod('72h');
+  const secondsLeft = async () =>
+    JSON.parse(await shell.run('vault token lookup -format=json', { VAULT_TOKEN })).data.ttl;
+  expect(await secondsLeft()).toBeLessThanOrEqual(3_600);
   await shell.run('quorate wallet sign alice --message a', { VAULT_TOKEN });
-  const { data } = JSON.parse(await shell.run('vault token lookup -format=json', { VAULT_TOKEN }));
-  expect(data.ttl).toBeGreaterThan(3_600);
+  expect(await secondsLeft()).toBeGreaterThan(3_600);
 });
 
 it('a validator moves from a key file to the vault', async () => {
@@ -501,9 +507,9 @@ it('an account moves to the vault, and declares a validator in the vault under p
   const shell = new Shell(vault);
   await shell.startNetwork('--validators 1 --engine pos');
   await shell.asAdministrator(`${POLICY}
-    echo 'path "transit/keys/*" { capabilities = ["update"] }' | vault policy write creator -
+    printf 'path "transit/keys/%s" { capabilities = ["update"] }\\n' node0 alice | vault policy write creator -
     vault token create -policy=creator -policy=quorate-alice -policy=quorate-node0 -field=token > creator.token`);
-  await shell.run(`vault login - < creator.token\n${CREATE_NODE}${CREATE_WALLET}`);
+  await shell.run(`vault login -no-print - < creator.token\n${CREATE_NODE}${CREATE_WALLET}`);
   const shown = async (name: string) => JSON.parse(await shell.run(`quorate wallet show ${name} --json`));
   await shell.run(`
     quorate members rotate-keys --key ${(await shown('alice')).publicKey} --wallet org0
