@@ -81,12 +81,6 @@ function items(lines: readonly Line[], indent: number): Line[][] {
 
 function item(lines: readonly Line[], anchors: Map<string, Yaml>): Yaml {
   const [{ text }, ...rest] = lines as [Line, ...Line[]];
-  const anchor = /^&(\w+)$/.exec(text)?.[1];
-  if (anchor !== undefined) {
-    const value = block(rest, anchors);
-    anchors.set(anchor, value);
-    return value;
-  }
   if (/^[\w.<-]+:( |$)/.test(text)) return block(lines, anchors);
   return rest.length === 0 ? scalar(text) : refuse(rest[0]!.text);
 }

@@ -9,6 +9,9 @@ import { basename, dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { choosePorts, type NodePorts } from '../../cli/network/ports.ts';
+import { unwrap } from '../../ledger/types/errors.ts';
+import { parseConfig } from '../../node/home/config.ts';
+import { exposureFault } from '../../node/rpc/auth/exposure.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { WAIT_TIMEOUT_MS } from '../support/timeouts.ts';
 import { eventually } from '../support/wait-until.ts';
@@ -210,6 +213,17 @@ it('refers only to existing stages, services, volumes and ports', () => {
       name in nodes ? names.filter(each => each !== name).map(each => `/dns4/${each}/tcp/7400`) : [],
     );
   }
+});
+
+it('lets the image start only with the settings of a file, each of which names its version', () => {
+  const { version } = JSON.parse(read('../package.json'));
+  const exposureWith = (env: object) => exposureFault(unwrap(parseConfig('', { ...imageEnvironment, ...env })))?.code;
+  expect(exposureWith({})).toBe('RPC_OPEN');
+  const { node } = (parseYaml(read('node.yaml')) as unknown as typeof compose).services;
+  const services = [...Object.values(nodes), node!];
+  expect(services.map(({ image, environment }) => [image, exposureWith(environment!)])).toEqual(
+    Array(5).fill([`quorate:${version}`, undefined]),
+  );
 });
 
 it('publishes each port only once, and only on loopback', () => {
