@@ -530,6 +530,23 @@ export interface RegisteredNode {
   readonly role: 'validator' | 'observer';
 }
 
+/** What a member has used of its budget of bytes on this day. */
+export interface MemberBudget {
+  readonly member: string;
+  /** false: the network follows rules before version 7, and the use is shown as 0. */
+  readonly isCounted: boolean;
+  /** null: the network has no budget. */
+  readonly bytesPerDay: number | null;
+  /** The transaction that reaches the budget counts whole, so this can exceed it. */
+  readonly usedBytes: number;
+  /** What its accounts have drawn from the reserve, besides `usedBytes`. */
+  readonly reserveBytes: number;
+  /** Whether its transactions are refused with `OVER_BUDGET`. */
+  readonly isSpent: boolean;
+  /** When the next day begins, by the time of the ledger. */
+  readonly resetsAt: string;
+}
+
 /** Where a thing is. At which of its places a member keeps it is only in the events, as `bizLocation`. */
 export interface Whereabouts {
   /**
@@ -1724,6 +1741,15 @@ export interface Methods {
       consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<RegisteredNode>
+  >;
+  /** Returns how much of its budget of bytes a member has used today. */
+  readonly member_getBudget: Method<
+    {
+      member: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    MemberBudget
   >;
   /**
    * Returns the state of an item or lot: where it is, which member is responsible for it, and which

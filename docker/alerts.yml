@@ -166,6 +166,12 @@ groups:
         annotations:
           summary: "the signer of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a vote"
           description: "A block needs up to three, and the network waits for them whenever this validator leads. Check the disk of the signer, its key module, and the line to it."
+      - alert: QuorateBudgetNearlySpent
+        expr: max by (member) (quorate_budget_used_ratio) > 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} has used {{ $value | humanizePercentage }} of its budget of bytes for the day"
+          description: "At 100% it is stopped until 00:00 UTC. Have it find the application that records so much, or vote for a larger `budget.bytesPerDay`."
       - alert: QuorateBadSignatures
         expr: rate(quorate_mempool_rejected_total{code="BAD_SIGNATURE"}[5m]) > 1
         for: 5m

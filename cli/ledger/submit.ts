@@ -5,7 +5,6 @@ import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { type AttemptStore, NO_ATTEMPTS, type Request, requestId } from '../../client/transactions/attempts.ts';
 import { type SubmitOptions, submitUntilFinal, waitUntilFinal } from '../../client/transactions/submit.ts';
 import { submitRequest } from '../../client/transactions/submit-request.ts';
-import { isOpenRefusal } from '../../ledger/budget/open-refusal.ts';
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
 import { type Context, rpcOptionText } from '../context.ts';
@@ -98,10 +97,7 @@ const ifWritable = (files: AttemptFiles): AttemptStore => ({
 });
 
 /** The hint of a fault, with the way out if repeating the command would never end it. */
-function attemptHint({ urls }: Context, fault: Fault, id: string, files: AttemptFiles): string {
-  const { code, hint, data } = fault;
-  if (isOpenRefusal(fault))
-    return 'run the same command again then, or after a vote for a larger budget: it takes effect once';
+function attemptHint({ urls }: Context, { code, hint, data }: Fault, id: string, files: AttemptFiles): string {
   if (code === 'DONE_EARLIER')
     return `to do it a second time, run quorate tx wait ${id}${rpcOptionText(urls)}, and then this command again`;
   if (code === 'OUTCOME_UNKNOWN' && data?.lastError === 'PRUNED')
@@ -125,7 +121,7 @@ export async function submit(context: Context, signed: IdentifiedTransaction, ti
     const result = await submitUntilFinal(rpc, signed, { timeoutMs, ...inclusionListener(output, finalityDepth) });
     if (!result.ok) {
       const fault = await explainFault(context, signed, result.error, wait);
-      const isCertain = ['OUTCOME_UNKNOWN', 'EXPIRED'].includes(fault.code) || isOpenRefusal(fault);
+      const isCertain = ['OUTCOME_UNKNOWN', 'EXPIRED'].includes(fault.code);
       throw new FaultError({
         ...fault,
         hint: isCertain ? fault.hint : `${fault.hint}; if it was sent before, ${wait}`,

@@ -12,7 +12,7 @@ import { OUTCOME_GRACE_MS, type SubmitOptions } from './submit.ts';
 import { submitRequest } from './submit-request.ts';
 import { signOperations, VALID_MS } from './transaction.ts';
 
-export interface TransactionOptions extends Omit<SubmitOptions, 'wasSent' | 'signedAt' | 'awaitsExpiry'> {
+export interface TransactionOptions extends Omit<SubmitOptions, 'wasSent' | 'signedAt'> {
   /**
    * The chain id of the ledger. By default the one that the node reports. A dishonest node could report that of another
    * ledger where the account has the same keys, and send the transaction there.

@@ -1,5 +1,4 @@
 /** Submits a request so that repeating it after an unknown outcome finishes the first attempt. */
-import { isOpenRefusal } from '../../ledger/budget/open-refusal.ts';
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
@@ -74,7 +73,7 @@ export async function submitRequest(rpc: Rpc, request: Request, options: Request
 function submitted(attempt: ClaimedAttempt, outcome: Submitted['outcome'], isRepeated: boolean): Submitted {
   const mayHaveEffect = outcome.ok
     ? outcome.value.succeeded
-    : ['OUTCOME_UNKNOWN', 'DONE_EARLIER'].includes(outcome.error.code) || isOpenRefusal(outcome.error);
+    : ['OUTCOME_UNKNOWN', 'DONE_EARLIER'].includes(outcome.error.code);
   return {
     transaction: attempt.transaction,
     outcome,

@@ -3,7 +3,6 @@
  * bytes are submitted again, to any node. That is always safe, because the ledger records a transaction id only once.
  * Success is only reported once a node says that the transaction is final.
  */
-import { asOpenRefusal, isOpenRefusal, lastsUntilResumed } from '../../ledger/budget/open-refusal.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
@@ -36,11 +35,6 @@ export interface SubmitOptions {
    */
   readonly signedAt?: Millis;
   /**
-   * Set this to go on until a transaction is final or has expired, if nodes drop it for the budget of its member. The
-   * fault OVER_BUDGET then always means that it has no effect.
-   */
-  readonly awaitsExpiry?: boolean;
-  /**
    * Called while the transaction is in a block that is not final yet, each time that more blocks follow it. Only
    * happens on networks where finality takes depth. null: the block was dropped, and the transaction waits for another
    * one.
@@ -66,8 +60,6 @@ const PAUSE_MS = 500;
  * It doubles up to this while nodes refuse a transaction that they had accepted, as after its account was suspended.
  */
 const REFUSED_PAUSE_MS_MAX = 8_000;
-/** A transaction that was dropped for the budget is kept going if the next day begins within this time. */
-const NEXT_DAY_WAIT_MS_MAX = 5 * 60_000;
 /** How long to wait for an outcome after `validUntil` has passed by the local clock. */
 export const OUTCOME_GRACE_MS = 60_000;
 /** If less time than this is left, no further call is made. */
@@ -79,8 +71,9 @@ export const LEFT_MS_MIN = 100;
  *
  * Returns a fault if there is no receipt: EXPIRED, the code with which a node refused the transaction, or
  * OUTCOME_UNKNOWN if no node reported the outcome in time. After OUTCOME_UNKNOWN the transaction may have taken effect,
- * or may still do so: submit the same transaction again rather than signing a new one. The same advice holds for
- * OVER_BUDGET with `data.mayTakeEffectUntil`. After any other fault it never takes effect.
+ * or may still do so: submit the same transaction again rather than signing a new one. After any other fault it never
+ * takes effect. If nodes accept it and then drop it for the budget, OUTCOME_UNKNOWN comes at once, with OVER_BUDGET as
+ * `data.lastError`.
  */
 export async function submitUntilFinal(
   rpc: Rpc,
@@ -146,17 +139,12 @@ export async function submitUntilFinal(
       const isExpired = since !== null && hasAllBlocksSince(answer.error, since);
       return err(isExpired ? expired(id) : unknownOutcome(id, answer.error));
     }
-    if (answer.error.code === 'OVER_BUDGET') {
-      // Unlike other refusals, this one also holds for the nodes that are ahead: the use of a day only grows.
-      if (admittedAt === null && !mayHaveArrived) return answer;
-      const open = asOpenRefusal(answer.error, id, transaction.body.validUntil);
-      if (!options.awaitsExpiry && !resumesWithin(open, Math.min(leftMs(), NEXT_DAY_WAIT_MS_MAX))) return err(open);
-    }
     const isRefused = !isTransient(answer.error) && answer.error.code !== 'NOT_FINAL_YET';
     // Once a node has accepted the transaction, the refusal of another one only shows that the two are at different
     // heights.
-    if (admittedAt === null && isRefused && answer.error.code !== 'OVER_BUDGET')
-      return mayHaveArrived ? err(unknownOutcome(id, answer.error)) : answer;
+    if (admittedAt === null && isRefused) return mayHaveArrived ? err(unknownOutcome(id, answer.error)) : answer;
+    // This one holds on every node until the next day or a vote, so waiting would only hide it.
+    if (answer.error.code === 'OVER_BUDGET') return err(unknownOutcome(id, answer.error));
     // A timeout explains less than the fault before it.
     if (lastFault === null || answer.error.code !== 'UNREACHABLE') lastFault = answer.error;
     if (!isRefused) pauseMs = PAUSE_MS;
@@ -175,12 +163,7 @@ const hasAllBlocksSince = ({ data }: Fault, admittedAt: Millis): boolean =>
   Date.parse(String(data?.oldestTime)) < admittedAt - CLOCK_SKEW_MS;
 
 /** Whether a node has accepted the transaction, whose outcome is still open. */
-const isAccepted = (fault: Fault, id: string): boolean =>
-  (fault.code === 'NOT_FINAL_YET' || isOpenRefusal(fault)) && fault.data?.id === id;
-
-/** Whether a transaction that was dropped for the budget can be recorded within `waitMs`. */
-const resumesWithin = (open: Fault, waitMs: Millis): boolean =>
-  lastsUntilResumed(open) && Date.parse(String(open.data?.resumesAt)) - Date.now() < waitMs;
+const isAccepted = ({ code, data }: Fault, id: string): boolean => code === 'NOT_FINAL_YET' && data?.id === id;
 
 const expired = (id: string): Fault => ({
   code: 'EXPIRED',
@@ -310,6 +293,11 @@ function unknownOutcome(id: string, lastFault: Fault): Fault {
       lastFault.code === 'PRUNED'
         ? lastFault.hint
         : 'it may still take effect until it expires: submit the same transaction again, or look it up by its id',
-    data: { id, lastError: lastFault.code, included: includedIn(lastFault) },
+    data: {
+      id,
+      lastError: lastFault.code,
+      included: includedIn(lastFault),
+      ...(lastFault.code === 'OVER_BUDGET' && { resumesAt: lastFault.data?.resumesAt }),
+    },
   };
 }

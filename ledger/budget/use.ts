@@ -27,9 +27,11 @@ interface AccountUse {
   readonly reserveBytes: number;
 }
 
+export const MEMBER_USE_PREFIX = 'transactions/use/';
+
 export const memberUses = entry(
   struct<MemberUse>({ day: uint(), bytes: uint(), reserveBytes: uint() }),
-  (member: MemberId) => `transactions/use/${member}`,
+  (member: MemberId) => MEMBER_USE_PREFIX + member,
 );
 
 const accountUses = entry(

@@ -345,7 +345,7 @@ export const genesis: Codec<Genesis> = {
   },
 };
 
-/** A member that records 100 transfers a second, day and night, uses less than a tenth. */
+/** A member that records 100 transfers a second, day and night, uses an eighth. */
 export const BYTES_PER_DAY_DEFAULT = 50_000_000_000;
 
 /** A network that began with earlier rules has no budget until its validators vote for one. */

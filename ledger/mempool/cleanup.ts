@@ -41,9 +41,9 @@ export function cleanUp(
     return isDropped;
   };
   if (context.time >= pool.nextSweep) sweep(pool, context.time, drop);
+  reviewOverBudget(rules, pool, now, context, dropIfUnrecordable);
   for (const id of [...pool.suspects]) dropIfUnrecordable(pool.all.get(id)!);
   pool.suspects.clear();
-  reviewOverBudget(rules, pool, now, context, dropIfUnrecordable);
   reviewHeld(pool, context, dropIfUnrecordable);
   // The age of the oldest transaction triggers new blocks. One that no block can record must not keep triggering them.
   while (pool.ready.first !== null) if (!dropIfUnrecordable(pool.ready.first.member)) break;
@@ -84,12 +84,18 @@ function reviewOverBudget(
   context: AdmissionContext,
   dropIfUnrecordable: (waiting: Waiting) => boolean,
 ): void {
-  const members = now < nextDayAt(context.time) ? [...pool.queues.byMember.keys()] : [];
-  const spent = new Set(members.filter(member => member !== null && isBudgetSpent(rules, context, member)));
-  const due = new Set([...spent].filter(member => !pool.overBudget.has(member)));
-  pool.overBudget = spent;
-  if (due.size === 0) return;
-  for (const waiting of pool.all.values()) if (due.has(waiting.queue.owner.member)) dropIfUnrecordable(waiting);
+  const { stopped } = pool;
+  const resumesAt = nextDayAt(context.time);
+  for (const [member, stop] of stopped)
+    if (stop.resumesAt !== resumesAt || !isBudgetSpent(rules, context, member)) stopped.delete(member);
+  if (now >= resumesAt) return;
+  for (const member of [...pool.queues.byMember.keys()]) {
+    if (member === null || stopped.has(member) || !isBudgetSpent(rules, context, member)) continue;
+    const dropped = new Set<TransactionId>();
+    stopped.set(member, { resumesAt, dropped });
+    for (const waiting of pool.all.values())
+      if (waiting.queue.owner.member === member && dropIfUnrecordable(waiting)) dropped.add(waiting.transaction.id);
+  }
 }
 
 /** No block is offered a held transaction. Without this, those of a suspended account would stay for weeks. */

@@ -12,6 +12,12 @@ import { createQueues, type Queue, type Queues, type Waiting } from './queues.ts
 /** Expired transactions are dropped at full seconds, so that the whole pool is searched at most once in each. */
 export const sweepAfter = (validUntil: Millis): Millis => validUntil - (validUntil % 1_000) + 1_000;
 
+interface Stop {
+  readonly resumesAt: Millis;
+  /** No more than the member's share of the pool. */
+  readonly dropped: Set<TransactionId>;
+}
+
 export class PoolContents {
   readonly all = new Map<TransactionId, Waiting>();
   /** Transactions that could go into a block, longest waiting first. */
@@ -31,8 +37,8 @@ export class PoolContents {
   leftOut: Waiting | null = null;
   /** The block time from which on the pool may have expired transactions. */
   nextSweep: Millis = Number.POSITIVE_INFINITY;
-  /** The members in the pool whose budget was spent after the last final block. Their transactions were checked then. */
-  overBudget: ReadonlySet<MemberId | null> = new Set();
+  /** The members whose transactions were checked when their budget was spent, for as long as it stays so. */
+  readonly stopped = new Map<MemberId, Stop>();
   backlog = 0;
   readonly #senderBacklogMax: number;
 

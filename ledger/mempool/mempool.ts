@@ -90,6 +90,8 @@ export interface Mempool extends TransactionSource {
    */
   applySignatureVerdict(transaction: IdentifiedTransaction, isValid: boolean): void;
   has(id: TransactionId): boolean;
+  /** Returns the member whose spent budget has dropped a transaction; null if there is none. */
+  droppedForBudgetOf(id: TransactionId): MemberId | null;
   /** Whether it would replace another, which only a verified one does. */
   hasRival(transaction: IdentifiedTransaction): boolean;
   readonly envelopes: EnvelopeReader;
@@ -205,6 +207,10 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return refusal === null || all.has(transaction.id) ? null : refusal;
     },
     has: id => all.has(id),
+    droppedForBudgetOf(id) {
+      for (const [member, { dropped }] of pool.stopped) if (dropped.has(id)) return member;
+      return null;
+    },
     hasRival(transaction) {
       const { name, envelope } = orderingOf(rules, transaction);
       return all.has(transaction.id) || (envelope !== null && pool.envelopes.rivalsOf(name, envelope).length > 0);

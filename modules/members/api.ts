@@ -1,5 +1,9 @@
 import * as v from 'valibot';
+import { standingOf } from '../../ledger/budget/standing.ts';
+import { nextDayAt } from '../../ledger/budget/use.ts';
+import { configAfter, votedIn } from '../../ledger/chain-config.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
+import { BYTES_BUDGETED } from '../../ledger/rules-version.ts';
 import { MEMBER_PREFIX, members } from '../../ledger/system/members/member.ts';
 import { NODE_ROLES, nodes } from '../../ledger/system/members/network-node.ts';
 import type { Address } from '../../ledger/types/address.ts';
@@ -13,14 +17,17 @@ import {
   entriesPage,
   extended,
   findMember,
+  formatTimestamp,
   keyText,
   type Method,
   type ModuleApi,
+  type ModulePorts,
   memberIdText,
   method,
   named,
   note,
   notFinalYet,
+  nullable,
   oneOf,
   pageObject,
   pageParams,
@@ -29,6 +36,7 @@ import {
   rolesList,
   type StateReader,
   textLike,
+  timeText,
 } from '../../node/module.ts';
 
 const memberObject = named(
@@ -50,9 +58,29 @@ const nodeObject = named(
   v.object({ nodeKey: keyText, name: textLike('node0'), member: memberIdText, role: oneOf(...NODE_ROLES) }),
 );
 
+const budgetObject = named(
+  'MemberBudget',
+  'What a member has used of its budget of bytes on this day.',
+  v.object({
+    member: memberIdText,
+    isCounted: note('false: the network follows rules before version 7, and the use is shown as 0.', v.boolean()),
+    bytesPerDay: note('null: the network has no budget.', nullable(countNumber)),
+    usedBytes: note('The transaction that reaches the budget counts whole, so this can exceed it.', countNumber),
+    reserveBytes: note('What its accounts have drawn from the reserve, besides `usedBytes`.', countNumber),
+    isSpent: note('Whether its transactions are refused with `OVER_BUDGET`.', v.boolean()),
+    resetsAt: note('When the next day begins, by the time of the ledger.', timeText),
+  }),
+);
+
 export const membersApi: ModuleApi = {
   name: 'members',
-  methods: ({ state }) => [list(state), listAccounts(state), listPrefixes(state), listNodes(state)],
+  methods: ({ chain, state }) => [
+    list(state),
+    listAccounts(state),
+    listPrefixes(state),
+    listNodes(state),
+    getBudget({ chain, state }),
+  ],
 };
 
 function list(state: StateReader): Method {
@@ -124,6 +152,30 @@ function listNodes(state: StateReader): Method {
         if (!isPublicKey(key)) return null;
         const node = nodes.get(view, key);
         return node && { nodeKey: publicKeyText(key), ...node };
+      });
+    },
+  });
+}
+
+function getBudget({ chain, state }: ModulePorts): Method {
+  return method({
+    name: 'member_getBudget',
+    summary: 'Returns how much of its budget of bytes a member has used today.',
+    params: { member: memberIdText },
+    result: budgetObject,
+    errors: ['NOT_FOUND'],
+    handler({ member }) {
+      const newest = state.newest();
+      const known = findMember(newest, member);
+      if (!known.ok) return known;
+      const { now, rulesVersion } = chain.status();
+      const config = configAfter(chain.firstConfig, { voted: votedIn(newest) });
+      const standing = standingOf(newest, config, known.value, now);
+      return ok({
+        member,
+        isCounted: rulesVersion >= BYTES_BUDGETED,
+        ...standing,
+        resetsAt: formatTimestamp(nextDayAt(now)),
       });
     },
   });

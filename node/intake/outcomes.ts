@@ -4,8 +4,14 @@
  * or this node may not have fetched it yet.
  */
 
-import { type AdmissionContext, checkAgainstState, type Rules, wasRecorded } from '../../ledger/admission.ts';
-import { asOpenRefusal } from '../../ledger/budget/open-refusal.ts';
+import {
+  type AdmissionContext,
+  checkAgainstState,
+  isBudgetSpent,
+  type Rules,
+  wasRecorded,
+} from '../../ledger/admission.ts';
+import { nextDayAt } from '../../ledger/budget/use.ts';
 import { configAfter } from '../../ledger/chain-config.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
@@ -27,7 +33,7 @@ export type Admission =
 
 export interface OutcomePorts {
   readonly rules: Rules;
-  readonly pool: Pick<Mempool, 'has'>;
+  readonly pool: Pick<Mempool, 'has' | 'droppedForBudgetOf'>;
   /** The state and time at which a transaction would be recorded now. */
   admissionContext(): AdmissionContext;
   /** Returns the receipt of a final transaction; null if this node does not have it. */
@@ -145,6 +151,13 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
     return forgotten ? { type: 'refused', fault: forgotten } : { type: 'admitted', id };
   }
 
+  /** A client that has sent a batch asks for many of its transactions only after a spent budget has dropped them. */
+  function absentOutcome(id: TransactionId, context: AdmissionContext): Admission {
+    const member = pool.droppedForBudgetOf(id);
+    if (member === null || !isBudgetSpent(rules, context, member)) return { type: 'admitted', id };
+    return { type: 'refused', fault: refusalFault({ code: 'OVER_BUDGET', concerns: String(nextDayAt(context.time)) }) };
+  }
+
   function outcomeOf(id: TransactionId, taken: IdentifiedTransaction | null): Admission {
     // Ask the pool first: a miss in the store reads every run.
     if (pool.has(id)) return pendingOutcome(id, taken);
@@ -152,12 +165,9 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
     if (final !== null) return { type: 'final', final };
     const context = ports.admissionContext();
     if (wasRecorded(rules, context, id)) return { type: 'refused', fault: withoutReceipt(id) };
-    if (taken === null) return { type: 'admitted', id };
+    if (taken === null) return absentOutcome(id, context);
     const sender = checkAgainstState(rules, context, taken);
-    if (sender.ok) return pendingOutcome(id, taken);
-    const refused = refusalOf(taken, sender.error);
-    const isOpen = refused.code === 'OVER_BUDGET';
-    return { type: 'refused', fault: isOpen ? asOpenRefusal(refused, id, summaryOf(taken).validUntil) : refused };
+    return sender.ok ? pendingOutcome(id, taken) : { type: 'refused', fault: refusalOf(taken, sender.error) };
   }
 
   return { createReceiptLookup, refusalOf, forgottenDependency, explain, outcomeOf };

@@ -10,7 +10,7 @@ import type { Agreement } from '../agreement/agreement.ts';
 import { forkReasonOf, UNREADY_CODES, type UnreadyReason } from '../agreement/readiness.ts';
 import type { NetworkClock } from '../clock.ts';
 import { BOTTLENECKS } from '../intake/bottleneck.ts';
-import { type ChainReader, CONNECTION_LIMITS, QUOTA_LIMITS } from '../rpc/ports.ts';
+import { type ChainReader, CONNECTION_LIMITS, QUOTA_LIMITS, type StateReader } from '../rpc/ports.ts';
 import type { VerificationPool } from '../signatures/verification-pool.ts';
 import type { Verifier } from '../signatures/verifier.ts';
 import type { StateCache } from '../state/state-cache.ts';
@@ -21,6 +21,7 @@ import type { DiskWatch } from './disk-watch.ts';
 export interface MeasuredParts {
   readonly chain: Chain;
   readonly reader: ChainReader;
+  readonly state: Pick<StateReader, 'range' | 'list'>;
   readonly pool: Mempool;
   readonly agreement: Agreement;
   readonly cache: StateCache;
@@ -206,6 +207,19 @@ const definitions = {
       'Grows for minutes. `signatures`: add cores. `line`: check the bandwidth to the validators; overloaded ones ' +
       'look like a slow link, too. `blocks`: check `/health/ready`, and look for a slow or missing validator. If ' +
       'there is none, the network is at its capacity, as in a bulk import.',
+  },
+  quorate_budget_used_bytes: {
+    type: 'gauge',
+    help: 'Bytes that count against the budget of a member on this day',
+    labels: ['member'],
+  },
+  quorate_budget_used_ratio: {
+    type: 'gauge',
+    help: 'The same as a share of the budget; 0 if the network has none',
+    labels: ['member'],
+    alarm:
+      'Above 0.8: at 1 the member is stopped until 00:00 UTC. Have it find the application that records so much, or ' +
+      'vote for a larger `budget.bytesPerDay`. See docs/budget.md.',
   },
   quorate_verification_workers: {
     type: 'gauge',

@@ -5,6 +5,7 @@ import type { Millis } from '../../ledger/types/ids.ts';
 import type { BlockTimes } from '../agreement/ports.ts';
 import { UNREADY_CODES } from '../agreement/readiness.ts';
 import type { ConnectionLimit, QuotaLimit } from '../rpc/ports.ts';
+import { createBudgetWatch } from './budget-watch.ts';
 import { METRICS, type MeasuredParts, type MetricName, SECONDS } from './metric-definitions.ts';
 
 export interface Metrics {
@@ -112,6 +113,18 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
       });
   }
 
+  const usedBytes = new Gauge(configOf('quorate_budget_used_bytes'));
+  const usedRatio = new Gauge(configOf('quorate_budget_used_ratio'));
+  const readBudgets = createBudgetWatch();
+
+  async function text(): Promise<string> {
+    for (const [member, standing] of await readBudgets(parts())) {
+      usedBytes.set({ member }, standing.usedBytes);
+      usedRatio.set({ member }, standing.bytesPerDay === null ? 0 : standing.usedBytes / standing.bytesPerDay);
+    }
+    return (await registry.metrics()) + (await processRegistry.metrics());
+  }
+
   const round = histogram('quorate_consensus_round_duration_seconds');
   const interval = histogram('quorate_consensus_block_interval_seconds');
   const block = histogram('quorate_ledger_block_seconds');
@@ -156,7 +169,7 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     },
     refused: limit => refused.inc({ limit }),
     throttled: limit => throttled.inc({ limit }),
-    text: async () => (await registry.metrics()) + (await processRegistry.metrics()),
+    text,
     contentType: registry.contentType,
   };
 }

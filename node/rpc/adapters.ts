@@ -84,6 +84,7 @@ export function chainReader({
       return chain.final.header.height;
     },
     genesis,
+    firstConfig: chain.rules,
     history: store.history,
     nonEmptyHeights: store.nonEmptyHeights,
     index: store.index,

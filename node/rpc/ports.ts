@@ -4,6 +4,7 @@
  */
 
 import type { Evidence, Status } from '../../consensus/core.ts';
+import type { ChainConfig } from '../../ledger/chain-config.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import type { EnvelopeReader } from '../../ledger/mempool/envelopes.ts';
 import type { Limits, ModuleState } from '../../ledger/module/operation.ts';
@@ -120,6 +121,8 @@ export interface ChainReader {
   readonly oldestHeight: Height;
   /** What accounts had before the first block, which no receipt tells. */
   readonly genesis: Pick<Genesis, 'tokens' | 'staking'>;
+  /** The engine and the parameters of genesis, before any vote. */
+  readonly firstConfig: ChainConfig;
   block(at: Height | BlockId): StoredBlock | null;
   /** Much cheaper than {@link block}, as no transaction is decoded or hashed. */
   blockSummary(at: Height | BlockId): BlockSummary | null;

@@ -183,6 +183,12 @@ it.each([
     ),
     ['QuorateSignerSlow'],
   ],
+  ['with a busy member', [samplesOf('quorate_budget_used_ratio', '0.7x40', ',member="org0"')], []],
+  [
+    'with a member that floods',
+    [samplesOf('quorate_budget_used_ratio', '0+0.025x40', ',member="org0"')],
+    ['QuorateBudgetNearlySpent'],
+  ],
   ['after a burst', [samplesOf('quorate_mempool_busy_total', '0x25 9000x15')], []],
   ['that is overloaded', [samplesOf('quorate_mempool_busy_total', '0+900x40')], ['QuorateOverloaded']],
 ])('a network %s fires the expected alerts', (_description, series, alertNames) => {

@@ -15,7 +15,6 @@ import { subscribe } from '../../../client/rpc/subscribe.ts';
 import { pause, startTimer } from '../../../client/rpc/timer.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
-import { isOpenRefusal } from '../../../ledger/budget/open-refusal.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
@@ -134,9 +133,8 @@ export class Waiter {
     // Not aborted by the signal: the transaction may still write the ticket, which then has to be deleted.
     const operation = operationOf(put, { key: name, value: utf8(this.#key), ttlMs: 0, condition: ABSENT });
     const written = await sendOperations(this.#rpc, this.#options.holder, [operation], { timeoutMs: TICKET_MS });
-    const isOpen = !written.ok && (written.error.code === 'OUTCOME_UNKNOWN' || isOpenRefusal(written.error));
-    if (written.ok || isOpen || written.error.code === 'CONDITION_FAILED') this.#writes++;
-    this.#hasLateTicket ||= isOpen;
+    if (written.ok || ['OUTCOME_UNKNOWN', 'CONDITION_FAILED'].includes(written.error.code)) this.#writes++;
+    this.#hasLateTicket ||= !written.ok && written.error.code === 'OUTCOME_UNKNOWN';
     return written;
   }
 

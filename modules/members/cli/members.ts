@@ -3,6 +3,7 @@ import { contextOf, parseMemberId, printable, table } from '../../../cli/module.
 import { everyItem } from '../../../client/reading/pages.ts';
 import { hasLeft } from '../../../ledger/system/members/member.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { registerBudget } from './budget.ts';
 import { registerAdmit } from './cards.ts';
 import { registerMemberChanges } from './changes.ts';
 
@@ -72,6 +73,7 @@ export function registerMembers(program: Command): void {
         ),
       );
     });
+  registerBudget(members);
   registerAdmit(members);
   registerMemberChanges(members);
 }

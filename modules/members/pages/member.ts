@@ -1,4 +1,4 @@
-import type { Methods, RegisteredNode } from '../../../client/api.ts';
+import type { MemberBudget, Methods, RegisteredNode } from '../../../client/api.ts';
 import {
   accountLink,
   byName,
@@ -25,10 +25,12 @@ import {
   section,
   signersText,
   table,
+  timeElement,
   type UrlWith,
   validatorTable,
   warning,
 } from '../../../explorer/module.ts';
+import { bytesText, percentText } from '../client/budget-text.ts';
 
 type Account = Methods['member_listAccounts']['result']['items'][number];
 
@@ -39,13 +41,14 @@ export const member: ComposedHandler = async (call, query, modules) => {
   const id = query.id ?? '';
   const accounts = await call('member_listAccounts', { member: id, cursor: query.accounts });
   if (!accounts.ok) return accounts;
-  const [members, prefixes, added, validators, nodes, liveness] = await Promise.all([
+  const [members, prefixes, added, validators, nodes, liveness, budget] = await Promise.all([
     fetchWholeList(page => call('member_list', page)),
     call('member_listPrefixes', { member: id, cursor: query.prefixes }),
     fetchAdditions(modules, ({ member }) => member?.(call, id, query)),
     call('validator_list', { limit: 500 }),
     fetchWholeList(page => call('member_listNodes', page)),
     fetchLiveness(call),
+    call('member_getBudget', { member: id }),
   ]);
   const member = (members.ok && members.value.find(listed => listed.id === id)) || null;
   const names = await fetchNames(call, accounts.value.items);
@@ -56,12 +59,14 @@ export const member: ComposedHandler = async (call, query, modules) => {
     name,
     html`<h1>${name} <small>${id}</small></h1>
 ${names.departed.has(id) ? HAS_LEFT : null}
+${budget.ok && budget.value.isSpent ? stoppedWarning(budget.value) : null}
 ${facts([
   ['Roles', member && (member.roles.join(', ') || 'none')],
   [
     'GS1 prefixes',
     renderResult(prefixes, ({ items, next }) => [items.join(', ') || 'none', more('prefixes', next, urlWith)]),
   ],
+  ['Recorded today', renderResult(budget, useOf)],
   ...added.facts,
 ])}
 ${added.body(names, urlWith)}${section(
@@ -77,6 +82,20 @@ ${section(
 ${listSection('Accounts', 'accounts', accounts, urlWith, () => accountRows)}`,
   );
 };
+
+const stoppedWarning = ({ resetsAt }: MemberBudget): Part =>
+  warning(
+    'Has used up its budget:',
+    html` until ${timeElement(resetsAt)}, its accounts can only suspend, vote and replace keys.`,
+  );
+
+function useOf({ isCounted, bytesPerDay, usedBytes, reserveBytes }: MemberBudget): string | null {
+  if (!isCounted) return null;
+  const used = bytesText(usedBytes);
+  if (bytesPerDay === null) return `${used}; the network has no budget`;
+  const reserve = reserveBytes === 0 ? '' : `, and ${bytesText(reserveBytes)} from the reserve`;
+  return `${used}, ${percentText(usedBytes, bytesPerDay)} of its budget of ${bytesText(bytesPerDay)}${reserve}`;
+}
 
 function validatorsOf(member: string, { items, totalPower }: Methods['validator_list']['result']): Part {
   const own = items.filter(validator => validator.member === member);

@@ -54,8 +54,13 @@ const QUEUE_BYTES_MAX = 256 * 1024 * 1024;
  */
 const QUEUE_MAX = 100_000;
 const DELAY_MS = 5_000;
-/** With these, nodes accept nothing from the account until somebody corrects that or the wallet. */
-const ACCOUNT_REFUSED: ReadonlySet<string | null> = new Set(['UNKNOWN_SENDER', 'WRONG_KEYS', 'NOT_AUTHORISED']);
+/** With these, nodes accept nothing from the account until somebody corrects that or the wallet, or the day ends. */
+const ACCOUNT_REFUSED: ReadonlySet<string | null> = new Set([
+  'UNKNOWN_SENDER',
+  'WRONG_KEYS',
+  'NOT_AUTHORISED',
+  'OVER_BUDGET',
+]);
 /** Whether a transaction that failed with this code says nothing against its document. */
 export const mayPass = (code: string | null): boolean => NOT_IN_TIME.has(code) || ACCOUNT_REFUSED.has(code);
 
@@ -71,6 +76,7 @@ export class CaptureJobs {
   #documentsHeld = 0;
   #bytesHeld = 0;
   #capturing = Promise.resolve();
+  #overBudget: Fault | null = null;
 
   constructor(ports: JobPorts) {
     const { documents, statesOf, onResult, delayMs = DELAY_MS } = ports;
@@ -79,6 +85,11 @@ export class CaptureJobs {
     const enqueue = (queued: Queued): void => this.#enqueue(queued);
     this.#retries = new Retries({ jobs: this.#jobs, statesOf, enqueue, delayMs, signal: this.#stopped.signal });
     for (const document of documents.left) this.#accept(document, []);
+  }
+
+  /** Set while the queue waits because the budget of the member is spent. */
+  get overBudget(): Fault | null {
+    return this.#overBudget;
   }
 
   /** Reserves capacity for a document that is being received, until {@link release}. Returns false if there is none. */
@@ -101,9 +112,12 @@ export class CaptureJobs {
     return this.#accept(await this.#ports.documents.add(document, behaviour), notices);
   }
 
-  readonly get: JobRecords['get'] = captureID => this.#jobs.get(captureID);
+  readonly get: JobRecords['get'] = captureID => {
+    const job = this.#jobs.get(captureID);
+    return job && this.#withBudget(job);
+  };
   /** Returns the jobs, the last one first. */
-  readonly list: JobRecords['list'] = () => this.#jobs.list();
+  readonly list: JobRecords['list'] = () => this.#jobs.list().map(job => this.#withBudget(job));
   readonly ended: JobRecords['ended'] = captureID => this.#jobs.ended(captureID);
 
   /** Stops capturing. Returns how many documents are left for the next time. */
@@ -112,6 +126,17 @@ export class CaptureJobs {
     await this.#capturing;
     await this.#jobs.removed();
     return this.#documentsHeld + this.#retries.count;
+  }
+
+  /** It is a warning, because the job still succeeds once there is a budget again. */
+  #withBudget(job: CaptureJob): CaptureJob {
+    if (this.#overBudget === null || !job.running) return job;
+    return { ...job, warnings: [...(job.warnings ?? []), `waiting: OVER_BUDGET: ${this.#overBudget.message}`] };
+  }
+
+  #delay(reason: Fault): void {
+    this.#overBudget = reason.code === 'OVER_BUDGET' ? reason : null;
+    this.#ports.onDelay(reason);
   }
 
   #hold(bytes: number): void {
@@ -132,7 +157,7 @@ export class CaptureJobs {
 
   /** Returns whether no node accepts the document that is now the first, or not all of it was recorded in time. */
   async #captureNext(wasLate: boolean): Promise<boolean> {
-    const { parse, capture, statesOf, onDelay } = this.#ports;
+    const { parse, capture, statesOf } = this.#ports;
     const { signal } = this.#stopped;
     let read: readonly SplitDocument[] = [];
     let results: readonly CaptureResult[];
@@ -147,7 +172,7 @@ export class CaptureJobs {
     } catch (error) {
       if (signal.aborted) return true;
       const isTemporary = !(error instanceof DocumentRefused) && (error instanceof FaultError || isSystemError(error));
-      if (isTemporary) onDelay(faultOf(error));
+      if (isTemporary) this.#delay(faultOf(error));
       else if (read.length === 1) this.#fail(error);
       else this.#countMax = 1;
       return isTemporary;
@@ -158,7 +183,7 @@ export class CaptureJobs {
       const { events } = this.#queue[0]!;
       const delay = delayOf({ ...result, events });
       if (delay !== null) {
-        onDelay(delay);
+        this.#delay(delay);
         return true;
       }
       this.#retries.settle(this.#takeFirst(), { ...result, events });
@@ -176,6 +201,7 @@ export class CaptureJobs {
 
   #takeFirst(): Queued {
     const queued = this.#queue.shift()!;
+    this.#overBudget = null;
     this.release(queued.document.length);
     return queued;
   }

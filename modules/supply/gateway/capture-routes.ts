@@ -10,7 +10,7 @@ import type { Pages } from './http/pages.ts';
 import type { Operation } from './http/route.ts';
 import { type Call, existing, type Route } from './http/route.ts';
 import { accept, type IntakePorts } from './intake.ts';
-import type { CaptureJob } from './job-records.ts';
+import type { CaptureJob, EndedJob } from './job-records.ts';
 import type { Repository } from './queries/repository.ts';
 import { standalone } from './queries/results.ts';
 import { bareEventXml } from './xml/events.ts';
@@ -64,6 +64,17 @@ export function captureRoutes(intake: IntakePorts, pages: Pages): readonly Route
 
 /** Shorter than most clients and proxies wait for an answer. */
 const WAIT_MS = 25_000;
+const BUDGET_CHECK_MS = 500;
+
+/** Returns null if the job does not end in time, or waits for the budget. */
+async function endOf({ jobs }: IntakePorts, captureID: string): Promise<EndedJob | null> {
+  const ending = jobs.ended(captureID);
+  for (let waitedMs = 0; waitedMs < WAIT_MS; waitedMs += BUDGET_CHECK_MS) {
+    const ended = await withTimeout(ending, BUDGET_CHECK_MS);
+    if (ended !== null || jobs.overBudget !== null) return ended;
+  }
+  return null;
+}
 
 function checkSingle({ events }: SplitDocument): void {
   if (events.length !== 1) throw invalid(`the body has ${events.length} events`, 'send one, or use POST /capture');
@@ -75,7 +86,7 @@ export const createEvent = (intake: IntakePorts, repository: Repository): Operat
   async answer(call): Promise<Answer> {
     const cbvFormat = cbvFormatOf(call.request);
     const { captureID } = await accept(intake, call, 'rollback', checkSingle);
-    const ended = await withTimeout(intake.jobs.ended(captureID), WAIT_MS);
+    const ended = await endOf(intake, captureID);
     // The event stays in the queue, so this must not look like a failure.
     if (ended === null) return { status: 202, headers: { location: `/capture/${captureID}` } };
     const [error] = ended.job.errors;

@@ -98,6 +98,8 @@ export async function accept(
   behaviour: ErrorBehaviour,
   check: Check,
 ): Promise<CaptureJob> {
+  // The sender would not learn that its document waits for hours.
+  if (jobs.overBudget !== null) throw unavailable(`OVER_BUDGET: ${jobs.overBudget.message}`, 'send it again then');
   const isXml = kindOfBody(request, ['xml', 'json']) === 'xml';
   const charset = /\bcharset="?([\w-]+)/i.exec(headerOf(request, 'content-type'))?.[1];
   const reserved: number[] = [];

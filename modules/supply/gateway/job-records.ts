@@ -48,7 +48,7 @@ export interface Queued {
  */
 export type OnResult = (job: CaptureJob, captured: CaptureResult | null, refusedPath: string | null) => void;
 
-interface EndedJob {
+export interface EndedJob {
   readonly job: CaptureJob;
   readonly captured: CaptureResult | null;
 }

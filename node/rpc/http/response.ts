@@ -39,9 +39,8 @@ export function beginError(reply: FastifyReply, reason: Fault): void {
   reply.code(httpStatus(reason.code));
   const challenge = challengeOf(reason);
   if (challenge !== null) reply.header('www-authenticate', challenge);
-  const { retryAfterMs, resumesAt } = errorObject(reason).data;
-  const waitMs = typeof resumesAt === 'string' ? Math.max(0, Date.parse(resumesAt) - Date.now()) : retryAfterMs;
-  if (typeof waitMs === 'number') reply.header('retry-after', Math.ceil(waitMs / 1_000));
+  const { retryAfterMs } = errorObject(reason).data;
+  if (typeof retryAfterMs === 'number') reply.header('retry-after', Math.ceil(retryAfterMs / 1_000));
 }
 
 /** Sends an error, with its HTTP status. */

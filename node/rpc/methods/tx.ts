@@ -1,6 +1,5 @@
 import * as v from 'valibot';
 import { outcomeOf } from '../../../client/transactions/outcome.ts';
-import { isOpenRefusal, lastsUntilResumed } from '../../../ledger/budget/open-refusal.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -249,8 +248,6 @@ function submitAndWait(ports: WaitPorts): Method {
       'If the transaction is final already, the call returns its receipt rather than `DUPLICATE`.',
       'If `NOT_FINAL_YET` has the transaction’s id in `data.id`, this node has accepted the transaction, and its ' +
         'outcome is still open.',
-      '`OVER_BUDGET` with `data.mayTakeEffectUntil`: it was accepted and then dropped. Do not sign a new one before ' +
-        'the same bytes get `EXPIRED`.',
     ],
     errorData: waitErrorData,
     params: { tx: transactionText, timeoutMs: timeoutNumber(WAIT_MS_DEFAULT) },
@@ -268,10 +265,7 @@ function submitAndWait(ports: WaitPorts): Method {
       const waited = await waitFor(ports, id, timeoutMs, context);
       // Other nodes have the transaction by now, and may record it even if this one has dropped it or has no place for
       // the call to wait. The caller must not take that for a refusal.
-      if (waited.ok || waited.error.code === 'EXPIRED') return waited;
-      // Only a vote could give this one another chance, and its fault says so.
-      if (isOpenRefusal(waited.error) && !lastsUntilResumed(waited.error)) return waited;
-      return err(notFinalYet(ports, id, timeoutMs));
+      return waited.ok || waited.error.code === 'EXPIRED' ? waited : err(notFinalYet(ports, id, timeoutMs));
     },
   });
 }

@@ -58,6 +58,8 @@ export class Writer {
   #queue: Waiting[] = [];
   #queuedBytes = 0;
   #isScheduled = false;
+  /** Orders with a request that nodes have dropped for the budget. Nothing may overtake it before it has expired. */
+  readonly #dropped = new Map<string | undefined, FaultError>();
 
   constructor(ports: WriterPorts) {
     this.#ports = ports;
@@ -68,6 +70,7 @@ export class Writer {
 
   /** Rejects with one of the faults of faults.ts, or with that of the node. */
   async send(operation: Operation, options: SendOptions = {}): Promise<Outcome> {
+    if (this.#dropped.has(options.order)) throw this.#dropped.get(options.order);
     const bytes = this.#capacity.sizeOf({ operation });
     if (bytes > this.#capacity.bytesMax) throw tooLarge();
     if (!options.isUrgent && (this.#queue.length >= WAITING_MAX || this.#queuedBytes > WAITING_BYTES_MAX))
@@ -126,7 +129,7 @@ export class Writer {
     };
     const key = waitingAtMost(wallet.key, { timeoutMs: REQUEST_TIMEOUT_MS, signal });
     const sent = await Promise.resolve(signBody(createTransactionBody(draft), key))
-      .then(signed => submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal, awaitsExpiry: true }))
+      .then(signed => submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal }))
       .catch(error => (signal.aborted ? null : asVaultFault(error)));
     if (sent === null) return;
     this.#inFlight.delete(batch);
@@ -164,8 +167,18 @@ export class Writer {
   #lose(lost: readonly Waiting[], error: unknown): void {
     const orders = new Set(lost.map(({ order }) => order));
     const all = new Set([...lost, ...this.#queue.filter(({ order }) => order !== undefined && orders.has(order))]);
+    if (error instanceof FaultError && error.data?.lastError === 'OVER_BUDGET') this.#holdBack(orders, error);
     for (const { reject } of all) reject(error);
     this.#setQueue(this.#queue.filter(each => !all.has(each)));
+  }
+
+  #holdBack(orders: ReadonlySet<string | undefined>, { message, hint }: Fault): void {
+    const refusal = new FaultError({ code: 'OVER_BUDGET', message, hint });
+    for (const order of orders) {
+      if (order === undefined) continue;
+      this.#dropped.set(order, refusal);
+      setTimeout(() => this.#dropped.delete(order), GIVE_UP_MS).unref();
+    }
   }
 
   #timeOut(): void {

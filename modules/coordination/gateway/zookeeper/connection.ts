@@ -106,6 +106,8 @@ export class Connection implements Watcher {
     const [reply] = await Promise.all([pending, earlier]);
     this.#unanswered--;
     if (reply !== null) this.#reply(xid, reply);
+    // A client opens a new session only if it hears that when it connects.
+    if (reply === 'sessionExpired') this.#socket.destroySoon();
   }
 
   #fail(error: unknown): null {

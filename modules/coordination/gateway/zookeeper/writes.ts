@@ -15,6 +15,7 @@ const ERROR_NAMES: Readonly<Record<string, ErrorName>> = {
   INVALID_REQUEST: 'badArguments',
   TOO_LARGE: 'badArguments',
   NAMESPACE_FULL: 'quotaExceeded',
+  OVER_BUDGET: 'quotaExceeded',
   NO_KEY: 'noNode',
   PATH_EXISTS: 'nodeExists',
   NODE_NOT_EMPTY: 'notEmpty',

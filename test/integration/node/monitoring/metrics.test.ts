@@ -1,5 +1,8 @@
 import { connect } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { memberUses } from '../../../../ledger/budget/use.ts';
+import { BYTES_PER_DAY_DEFAULT } from '../../../../ledger/genesis/genesis.ts';
+import { encode } from '../../../../ledger/types/codec.ts';
 import { busy } from '../../../../node/intake/bottleneck.ts';
 import type { MeasuredParts } from '../../../../node/monitoring/metric-definitions.ts';
 import { createMetrics } from '../../../../node/monitoring/metrics.ts';
@@ -29,6 +32,8 @@ const NAMES = [
   'quorate_mempool_bytes',
   'quorate_mempool_rejected_total',
   'quorate_mempool_busy_total',
+  'quorate_budget_used_bytes',
+  'quorate_budget_used_ratio',
   'quorate_verification_workers',
   'quorate_verification_waiting_signatures',
   'quorate_network_peers',
@@ -83,6 +88,7 @@ const parts = {
   damageFound: 2,
   overdueMs: () => 1_500,
   reader: { syncStatus: () => ({ syncing: true, blocksBehind: 6 }), oldestHeight: 0 },
+  state: { range: () => ({ newest: 0 }), list: () => [] },
   pool: { transactions: 40, bytes: 12_000 },
   agreement: {
     status: () => ({ view: 2, phase: 'idle', viewChanges: 2, missing: [], equivocations: 3, voting: false }),
@@ -112,6 +118,18 @@ describe('the metrics', () => {
     expect(names.filter(name => name.startsWith('quorate_')).sort()).toEqual([...NAMES].sort());
     expect(names).toContain('process_resident_memory_bytes');
     expect(names).toContain('nodejs_eventloop_lag_seconds');
+  });
+
+  it('keep the last use of the budgets while the store fails, until the day ends', async () => {
+    let now = chain.final.header.time;
+    const use = { day: Math.floor(now / 86_400_000), bytes: BYTES_PER_DAY_DEFAULT / 4, reserveBytes: 0 };
+    const answers = [[['transactions/use/org1', encode(memberUses.codec, use)]]];
+    const state = { ...parts.state, list: async () => answers.shift() ?? Promise.reject(new Error('damaged')) };
+    const metrics = createMetrics(() => ({ ...parts, state, clock: { ...parts.clock, now: () => now } }) as never);
+    const ratio = async () => value(await metrics.text(), 'quorate_budget_used_ratio{member="org1"}');
+    expect([await ratio(), await ratio()]).toEqual([0.25, 0.25]);
+    now += 86_400_000;
+    expect(await ratio()).toBe(0);
   });
 
   it('show the node’s values at the time of the scrape', async () => {

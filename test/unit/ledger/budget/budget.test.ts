@@ -229,7 +229,17 @@ describe('the pool', () => {
     const { ledger, pool, flood } = fillPool(GENESIS_TIME + 60_000);
     expect(pool.onBlockFinal(GENESIS_TIME, ledger.context(), [])).toEqual(flood.map(({ id }) => id));
     expect(pool.transactions).toBe(2);
+    expect(pool.droppedForBudgetOf(flood[0]!.id)).toBe('org2');
     expect(pool.admit(GENESIS_TIME, ledger.context(), flood[0]!)).toMatchObject({ error: { code: 'OVER_BUDGET' } });
+  });
+
+  test('forgets what it has dropped once the member can go on', () => {
+    const { ledger, pool, flood } = fillPool(GENESIS_TIME + 60_000);
+    pool.onBlockFinal(GENESIS_TIME, ledger.context(), []);
+    ledger.vote(10 * BUDGET);
+    pool.onBlockFinal(GENESIS_TIME, ledger.context(), []);
+    expect(pool.droppedForBudgetOf(flood[0]!.id)).toBeNull();
+    expect(pool.admit(GENESIS_TIME, ledger.context(), flood[0]!).ok).toBe(true);
   });
 
   test('drops nothing for the budget of a day that is over', () => {

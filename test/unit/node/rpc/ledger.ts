@@ -7,7 +7,12 @@ import { publicKeyOf, sha256, sign } from '#crypto';
 import { blockId, identify, transactionId, transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
-import { LIMITS_DEFAULT, STAKING_DEFAULT } from '../../../../ledger/genesis/genesis.ts';
+import {
+  BYTES_PER_DAY_DEFAULT,
+  ENGINE_PARAMS_DEFAULT,
+  LIMITS_DEFAULT,
+  STAKING_DEFAULT,
+} from '../../../../ledger/genesis/genesis.ts';
 import { ROLES } from '../../../../ledger/module/operation.ts';
 import { putAccount } from '../../../../ledger/system/members/account.ts';
 import { putMember } from '../../../../ledger/system/members/member.ts';
@@ -299,6 +304,12 @@ export function memoryLedger() {
     },
     oldestHeight: 0,
     genesis: { tokens: [], staking: null },
+    firstConfig: {
+      engine: 'pbft',
+      consensus: ENGINE_PARAMS_DEFAULT,
+      limits: LIMITS_DEFAULT,
+      budget: { bytesPerDay: BYTES_PER_DAY_DEFAULT },
+    },
     async nonEmptyHeights(to, limit) {
       const all = blocks.filter(({ header, transactions }) => header.height <= to && transactions.length > 0);
       const heights = all.map(({ header }) => header.height).reverse();

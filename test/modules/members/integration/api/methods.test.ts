@@ -29,12 +29,21 @@ test('the member methods list members, accounts, prefixes and nodes', async () =
   expect((await rpc.call('member_listPrefixes', ['shop'])).items).toEqual([]);
 });
 
-test.each(['member_listAccounts', 'member_listPrefixes'])('%s refuses unknown members', async name => {
-  expect(await rpc.refused(name, { member: 'nobody' })).toMatchObject({
-    message: 'there is no member nobody',
-    data: { code: 'NOT_FOUND' },
-  });
+test('a member that has sent nothing has its whole budget until midnight', async () => {
+  const budget = await rpc.call('member_getBudget', ['shop']);
+  expect(budget).toMatchObject({ member: 'shop', bytesPerDay: 50_000_000_000, usedBytes: 0, isSpent: false });
+  expect(budget.resetsAt).toMatch(/T00:00:00.000Z$/);
 });
+
+test.each(['member_listAccounts', 'member_listPrefixes', 'member_getBudget'])(
+  '%s refuses unknown members',
+  async name => {
+    expect(await rpc.refused(name, { member: 'nobody' })).toMatchObject({
+      message: 'there is no member nobody',
+      data: { code: 'NOT_FOUND' },
+    });
+  },
+);
 
 test('every method is called successfully by a test above', () => {
   expect(rpc.untested(membersApi.methods!(rpc.ledger as never))).toEqual([]);

@@ -189,6 +189,7 @@ it.each([
   ['EXPIRED', 'it will be sent again'],
   ['WRONG_KEYS', 'use another wallet'],
   ['NOT_AUTHORISED', 'use another wallet'],
+  ['OVER_BUDGET', 'use another wallet'],
 ])('keeps a document while nodes refuse everything with %s, and what looked wrong meanwhile', async (code, hint) => {
   const alerts = [{ id: 'J1', reason: 'recalled', member: 'orchard' }];
   const late = { ...ended, position: 2, code, hint: 'use another wallet' };
