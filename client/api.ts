@@ -438,10 +438,13 @@ export interface ValidatorState {
   readonly name: string;
 }
 
-/**
- * A proposed change of the validators, of the administrators, of the ledger’s rules or of its ether, and
- * its votes.
- */
+/** A value of a parameter. Sizes are in bytes and times in milliseconds. A budget of 2^53 - 1 is none. */
+export interface ParameterValue {
+  readonly name: string;
+  readonly value: number;
+}
+
+/** A proposed change of the validators, administrators, rules, ether, parameters or engine, and its votes. */
 export interface ProposalState {
   readonly id: Hash;
   readonly change:
@@ -454,7 +457,8 @@ export interface ProposalState {
     | { readonly type: 'replace'; readonly key: string; readonly newKey: string }
     | {
         readonly type: 'parameters';
-        readonly values: readonly { readonly name: string; readonly value: number }[];
+        readonly values: readonly ParameterValue[];
+        /** The first height with the values; 0 for the one after the deciding vote. */
         readonly from: number;
       }
     | { readonly type: 'engine'; readonly engine: 'raft' | 'paxos' | 'pbft' };
@@ -466,6 +470,12 @@ export interface ProposalState {
   readonly inFavour: number;
   /** The voting power that accepts the proposal. */
   readonly needed: number;
+}
+
+/** A parameter with its value in force. */
+export interface ParameterState extends ParameterValue {
+  /** What a vote can set it to; null if no vote can change it. */
+  readonly range: { readonly min: number; readonly max: number } | null;
 }
 
 /** What a validator did in the blocks that it had to decide. */
@@ -1658,8 +1668,8 @@ export interface Methods {
     Page<ValidatorState> & { readonly height: number; readonly totalPower: number }
   >;
   /**
-   * Lists the proposed changes of validators and administrators, with the members in favour and the voting
-   * power that they have and need. Votes refer to the id of a proposal.
+   * Lists the open proposals, with the members in favour and the voting power that they have and need. Votes
+   * refer to the id of a proposal.
    */
   readonly validator_listProposals: Method<
     {
@@ -1667,6 +1677,25 @@ export interface Methods {
       consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<ProposalState>
+  >;
+  /**
+   * Returns the engine and the parameters that are in force after the newest final block, and the values
+   * that are decided for later heights.
+   */
+  readonly validator_getParameters: Method<
+    {
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    {
+      readonly height: number;
+      readonly engine: string;
+      /** Each engine that the network has had, with the height of its first block. The last is the one in force. */
+      readonly engines: readonly { readonly engine: string; readonly from: number }[];
+      readonly parameters: readonly ParameterState[];
+      /** By the height of the first block that has the values. */
+      readonly scheduled: readonly { readonly from: number; readonly values: readonly ParameterValue[] }[];
+    }
   >;
   /**
    * Returns the newest final blocks with their times and sizes, oldest first, and how many of them each

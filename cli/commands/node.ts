@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import v8 from 'node:v8';
 import { Argument, type Command, Option } from 'commander';
 import { publicKeyOf } from '#crypto';
-import type { ValidatorState } from '../../client/api.ts';
+import type { ParameterValue, ValidatorState } from '../../client/api.ts';
 import { everyItem } from '../../client/reading/pages.ts';
+import type { Rpc } from '../../client/rpc/rpc.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
@@ -66,7 +67,7 @@ export function registerNode(program: Command): void {
     .action((options: { votesLost?: true }, command: Command) => start(contextOf(command), options.votesLost === true));
   node
     .command('status')
-    .description('show the identity, status and peers of a node')
+    .description('show the identity, status and peers of a node, the parameters in force and the open proposals')
     .addHelpText('after', '\nExample:\n  quorate node status --rpc http://127.0.0.1:7401')
     .action(async (_options, command: Command) => {
       const { urls, output } = contextOf(command);
@@ -75,7 +76,7 @@ export function registerNode(program: Command): void {
       const info = unwrap(await rpc.call('node_getInfo', {}));
       const peers = unwrap(await everyItem(rpc, 'node_getPeers', {}));
       const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
-      const answer = { chain: status, node: info, peers };
+      const answer = { chain: status, ...(await governanceOf(rpc)), node: info, peers };
       output.answer(answer, () => indentedText(withNames(answer, validators)));
     });
   registerHealth(node);
@@ -110,6 +111,23 @@ export function registerNode(program: Command): void {
     .action(verify);
   registerBackup(node);
   registerStandby(node);
+}
+
+/** Leaves out what the node does not answer, as one of an earlier release: the rest of the status is still of use. */
+async function governanceOf(rpc: Rpc): Promise<object> {
+  const [inForce, proposals] = await Promise.all([
+    rpc.call('validator_getParameters', {}),
+    everyItem(rpc, 'validator_listProposals', {}),
+  ]);
+  const byName = (values: readonly ParameterValue[]) =>
+    Object.fromEntries(values.map(({ name, value }) => [name, value]));
+  return {
+    ...(inForce.ok && {
+      parameters: byName(inForce.value.parameters),
+      scheduled: inForce.value.scheduled.map(({ from, values }) => ({ from, values: byName(values) })),
+    }),
+    ...(proposals.ok && { proposals: proposals.value }),
+  };
 }
 
 /** Adds the name and the member of each validator to its key, wherever the key occurs in `answer`. */

@@ -57,21 +57,24 @@ export function registerStandby(node: Command): void {
 }
 
 async function create(options: CreateOptions, { home, output }: Context): Promise<void> {
-  const [{ judgementOf }, homes, { relateHomes }] = await Promise.all([
+  const [{ checkHasStandby }, homes, { relateHomes }, { lastEngineOf }] = await Promise.all([
     import('../../node/signer/server.ts'),
     import('../../node/composition/standby-home.ts'),
     import('../../node/rpc/auth/related-homes.ts'),
+    import('../../node/audit/last-engine.ts'),
   ]);
   const primary = loadHome(home, process.env);
   const { validator, genesis, config } = primary;
-  judgementOf(genesis);
   if (validator === null)
     throw new FaultError({
       code: 'NOT_A_VALIDATOR',
       message: `${home} is the home of an observer`,
       hint: 'give the home of a validator with --home',
     });
-  if (!config.validator.standby) checkNotRunning(home);
+  if (!config.validator.standby) {
+    checkNotRunning(home);
+    checkHasStandby(await lastEngineOf(primary));
+  }
   const out = checkNewDirectory(options.out ?? `${home}-standby`, 'HOME_EXISTS');
   const signerHome =
     'secret' in validator.key ? checkNewDirectory(options.signerHome ?? `${home}-signer`, 'HOME_EXISTS') : null;

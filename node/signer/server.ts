@@ -7,7 +7,6 @@ import { once } from 'node:events';
 import { lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
-import type { JudgeSigning } from '../../consensus/core.ts';
 import { engines } from '../../consensus/registry.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
@@ -92,11 +91,9 @@ export async function startSigner(options: SignerOptions): Promise<RunningSigner
   }
 }
 
-/** Throws SIGNER_ENGINE if the engine of a network has no standby pairs. */
-export function judgementOf({ consensus: { engine } }: Genesis): JudgeSigning {
-  const { judgeSigning } = engines.get(engine)!;
-  if (judgeSigning === undefined) throw engineWithoutJudgement(engine);
-  return judgeSigning;
+/** Throws SIGNER_ENGINE if an engine has no standby pairs. */
+export function checkHasStandby(engine: string): void {
+  if (engines.get(engine)!.judgeSigning === undefined) throw engineWithoutJudgement(engine);
 }
 
 const openRecord = (home: string, genesis: Genesis, failed: (error: unknown) => void): Promise<Store> =>

@@ -375,6 +375,7 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     const paths = [
       '/',
       '/validators',
+      '/parameters',
       '/members',
       '/member/grocer',
       '/blocks',

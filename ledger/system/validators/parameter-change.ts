@@ -45,10 +45,12 @@ export const sectionsOf = (state: StateReader, config: ChainConfig): ParameterSe
   contracts: parametersOf(state),
 });
 
+/** Proofs of work are verified with the times in genesis. */
+export const isFixed = (name: string, engine: string): boolean =>
+  name === 'limits.windowMs' || (name.startsWith('consensus.') && !CERTIFICATE_RULES.has(engine));
+
 function checkValue({ name, value }: ParameterValue, engine: string): Outcome {
-  // Proofs of work are verified with the times in genesis.
-  const isOfWork = name.startsWith('consensus.') && !CERTIFICATE_RULES.has(engine);
-  if (isOfWork || name === 'limits.windowMs') return refuse('PARAMETER_FIXED', name);
+  if (isFixed(name, engine)) return refuse('PARAMETER_FIXED', name);
   const range = PARAMETER_RANGES.get(name);
   if (range === undefined) return refuse('UNKNOWN_PARAMETER', name);
   const { min, max } = range;

@@ -52,6 +52,9 @@ export const PARAMETER_RANGES: ReadonlyMap<string, Range> = new Map([
   ['budget.bytesPerDay', { min: 100_000, max: NO_BUDGET }],
 ]);
 
+/** With the one that no vote changes, in the order of their names. */
+export const PARAMETER_NAMES: readonly string[] = [...PARAMETER_RANGES.keys(), 'limits.windowMs'].sort();
+
 export function parameterValue(sections: Partial<ParameterSections>, name: string): number {
   const [section, key] = name.split('.') as [keyof ParameterSections, never];
   return sections[section]![key];

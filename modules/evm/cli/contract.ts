@@ -148,7 +148,13 @@ async function functionCall(
   return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };
 }
 
-const TRANSACTION_GAS: Hex = `0x${ETHEREUM_GAS_MAX.toString(16)}`;
+/** A node that lacks the method follows rules under which no vote changes the gas. */
+async function transactionGas({ rpc }: Context): Promise<Hex> {
+  const inForce = await rpc.call('validator_getParameters', {});
+  const parameters = !inForce.ok && inForce.error.code === 'METHOD_NOT_FOUND' ? [] : unwrap(inForce).parameters;
+  const gas = parameters.find(({ name }) => name === 'contracts.gasMax')?.value ?? ETHEREUM_GAS_MAX;
+  return `0x${gas.toString(16)}`;
+}
 
 /** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error, or HALTED. */
 async function tryOut(
@@ -172,7 +178,11 @@ async function tryOut(
   const output = result.error.data!.output as Hex;
   const reason = revertReasonOf(bytesOf(output));
   if (reason !== null && result.error.message === haltMessage(reason))
-    throw new FaultError({ code: 'HALTED', message: `the contract halts: ${reason}`, hint: result.error.hint });
+    throw new FaultError({
+      code: 'HALTED',
+      message: `the contract halts: ${reason}`,
+      hint: 'if it runs out of gas, look for an endless loop, divide the work, or vote for a higher contracts.gasMax',
+    });
   throw new FaultError({
     code: 'REVERTED',
     message: `the contract reverts with ${revertText(abi, output)}`,
@@ -207,7 +217,8 @@ async function sendInvocation(
     const { to, data, value, accounts } = invocation;
     // With these, the transaction meets another state than the present one, or may have changed it already.
     const isForNow = options.once === undefined && options.after === undefined && options.offline === undefined;
-    if (isChecked(synced.options) && isForNow) await tryOut(synced, invocation, options.wallet, TRANSACTION_GAS);
+    if (isChecked(synced.options) && isForNow)
+      await tryOut(synced, invocation, options.wallet, await transactionGas(synced));
     const fields = { to, data: bytesOf(data.toLowerCase() as Hex) };
     const operation = value === 0n ? operationOf(call, fields) : operationOf(callWithValue, { ...fields, value });
     return [...linking(accounts), operation];

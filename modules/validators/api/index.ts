@@ -39,6 +39,7 @@ import {
   type ValueOf,
 } from '../../../node/module.ts';
 import { getActivity } from './activity.ts';
+import { getParameters, valueObject } from './parameters.ts';
 import { formerValidators, validatorsAt } from './sets.ts';
 
 const validatorObject = named(
@@ -68,15 +69,15 @@ const changeObject = v.union([
   v.object({ type: v.literal('replace'), key: keyText, newKey: keyText }),
   v.object({
     type: v.literal('parameters'),
-    values: v.array(v.object({ name: textLike('limits.transactionBytesMax'), value: countNumber })),
-    from: heightNumber,
+    values: v.array(valueObject),
+    from: note('The first height with the values; 0 for the one after the deciding vote.', heightNumber),
   }),
   v.object({ type: v.literal('engine'), engine: v.picklist(VOTABLE_ENGINES) }),
 ]);
 
 const proposalObject = named(
   'ProposalState',
-  'A proposed change of the validators, of the administrators, of the ledger’s rules or of its ether, and its votes.',
+  'A proposed change of the validators, administrators, rules, ether, parameters or engine, and its votes.',
   v.object({
     id: hashText,
     change: changeObject,
@@ -92,7 +93,12 @@ const presentChange = (value: Change) => presentValue(change, value) as ValueOf<
 
 export const validatorsApi: ModuleApi = {
   name: 'validators',
-  methods: ({ state, chain }) => [list(state), listProposals(state, chain), getActivity(state, chain)],
+  methods: ({ state, chain }) => [
+    list(state),
+    listProposals(state, chain),
+    getParameters(state, chain),
+    getActivity(state, chain),
+  ],
 };
 
 function list(state: StateReader): Method {
@@ -123,7 +129,7 @@ function listProposals(state: StateReader, chain: ChainReader): Method {
   return method({
     name: 'validator_listProposals',
     summary:
-      'Lists the proposed changes of validators and administrators, with the members in favour and the voting ' +
+      'Lists the open proposals, with the members in favour and the voting ' +
       'power that they have and need. Votes refer to the id of a proposal.',
     params: pageParams,
     result: pageObject(proposalObject),

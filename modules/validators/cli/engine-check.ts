@@ -23,23 +23,20 @@ function toleranceText(engine: string, total: number): string {
     : `crashed validators ${power}, and no dishonest one`;
 }
 
-function toleranceNotes(from: string, to: string, total: number): readonly string[] {
-  const notes = [
-    `now, under ${from}, the network tolerates ${toleranceText(from, total)}`,
-    `afterwards, under ${to}, it tolerates ${toleranceText(to, total)}`,
-  ];
+function showTolerance({ output }: SigningContext, from: string, to: string, total: number): void {
+  output.note(`now, under ${from}, the network tolerates ${toleranceText(from, total)}`);
+  output.note(`afterwards, under ${to}, it tolerates ${toleranceText(to, total)}`);
   if (toleratesLess(from, to))
-    notes.push(
+    output.warn(
       `${to} tolerates less: one dishonest validator could make nodes disagree for good, ` +
-        'so this change needs the vote of every validator',
+        'and proofs of all later blocks stay that weak, so this change needs the vote of every validator',
     );
   if (sparePower(to, total) < sparePower(from, total))
-    notes.push(
+    output.warn(
       sparePower(to, total) === 0
         ? `${to} tolerates fewer crashes: every validator will be needed for every block`
         : `${to} tolerates fewer crashes: a block will need a power of ${quorumForEngine(to)(total)}`,
     );
-  return notes;
 }
 
 function checkNoStandby({ standbyRole }: NodeInfo, engine: string): void {
@@ -80,11 +77,11 @@ function checkQuorumVoting(
 
 /** Throws STANDBY_PAIR and QUORUM_AWAY, unless --anyway is given. */
 export async function reviewEngineChange(context: SigningContext, engine: string): Promise<void> {
-  const { rpc, chainInfo, options, output } = context;
+  const { rpc, chainInfo, options } = context;
   // The ledger refuses these.
   if (!isVotableEngine(chainInfo.engine) || chainInfo.engine === engine) return;
   const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
-  for (const note of toleranceNotes(chainInfo.engine, engine, powerOf(validators))) output.note(note);
+  showTolerance(context, chainInfo.engine, engine, powerOf(validators));
   if (!isChecked(options)) return;
   const self = unwrap(await rpc.call('node_getInfo', {}));
   checkNoStandby(self, engine);

@@ -1,18 +1,15 @@
 import { usageError } from '../../../cli/module.ts';
-import { NO_BUDGET, PARAMETER_RANGES } from '../../../ledger/system/validators/parameter-ranges.ts';
+import { NO_BUDGET, PARAMETER_NAMES, PARAMETER_RANGES } from '../../../ledger/system/validators/parameter-ranges.ts';
 import { mergeValues, type ParameterValue } from '../../../ledger/system/validators/voted.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 
 const LISTED = 'quorate validators parameters lists the names, with their values and ranges';
 
-/** With the one that no vote changes, so that the ledger says so and no other is suggested for it. */
-const NAMES: readonly string[] = [...PARAMETER_RANGES.keys(), 'limits.windowMs'];
-
 function checkName(name: string): void {
-  if (NAMES.includes(name)) return;
-  const inSection = NAMES.map(known => `${known.split('.')[0]}.${name.split('.').at(-1)}`);
-  const meant = inSection.find(candidate => NAMES.includes(candidate));
-  throw usageError(`there is no parameter ${JSON.stringify(name)}`, didYouMean(meant ?? name, NAMES, LISTED));
+  if (PARAMETER_NAMES.includes(name)) return;
+  const inSection = PARAMETER_NAMES.map(known => `${known.split('.')[0]}.${name.split('.').at(-1)}`);
+  const meant = inSection.find(candidate => PARAMETER_NAMES.includes(candidate));
+  throw usageError(`there is no parameter ${JSON.stringify(name)}`, didYouMean(meant ?? name, PARAMETER_NAMES, LISTED));
 }
 
 function parseValue(text: string): ParameterValue {

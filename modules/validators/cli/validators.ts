@@ -11,10 +11,11 @@ import {
 import type { ProposalState, ValidatorState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import { changeConcerns } from '../../../ledger/system/validators/change.ts';
 import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { settingText } from '../client/parameter-texts.ts';
+import { registerParameters } from './parameters.ts';
 import { registerPropose } from './propose.ts';
 import { ANYWAY_OPTION } from './quorum-check.ts';
 import { reviewChange } from './review.ts';
@@ -53,6 +54,7 @@ export function registerValidators(program: Command): void {
             ),
       );
     });
+  registerParameters(validators);
   registerPropose(validators);
   registerSucceed(validators);
   withSendOptions(validators.command('vote <id>').description('vote for a proposal on behalf of your member'))
@@ -91,8 +93,8 @@ function proposalRow(
     return [id, change.administers ? 'administrator' : 'no administrator', '-', '-', '-', change.account, ...rest];
   if (change.type === 'rules') return [id, `rules ${change.version}`, '-', '-', '-', '-', ...rest];
   if (change.type === 'ether') return [id, `ether ${change.token}`, '-', '-', '-', '-', ...rest];
-  if (change.type === 'parameters' || change.type === 'engine')
-    return [id, `${change.type} ${changeConcerns(change)}`, '-', '-', '-', '-', ...rest];
+  if (change.type === 'parameters') return [id, `set ${settingText(change)}`, '-', '-', '-', '-', ...rest];
+  if (change.type === 'engine') return [id, `engine ${change.engine}`, '-', '-', '-', '-', ...rest];
   const validator = change.type === 'add' ? change : validators.find(validator => validator.key === change.key);
   const { name = '-', member = '-', power = '-' } = validator ?? {};
   const shown = change.type === 'power' ? `${power} → ${change.power}` : power;

@@ -1,4 +1,4 @@
-import type { ProposalState } from '../../../client/api.ts';
+import type { ParameterValue, ProposalState } from '../../../client/api.ts';
 import {
   type Addition,
   described,
@@ -12,7 +12,9 @@ import {
   transactionLink,
   validatorLink,
 } from '../../../explorer/module.ts';
+import type { VotableEngine } from '../../../ledger/types/epoch.ts';
 import { activityCharts } from './activity.ts';
+import { parameters } from './parameters.ts';
 import { changeWords, openProposals, proposalCount, proposalsOfTransaction } from './proposals.ts';
 import { validators } from './validators.ts';
 
@@ -28,7 +30,7 @@ async function front(call: RpcCall): Promise<Addition> {
 }
 
 export const validatorsPages: ModulePages = {
-  routes: { '/validators': validators },
+  routes: { '/validators': validators, '/parameters': parameters },
   navigation: [{ rank: 65, name: 'Validators', to: '/validators' }],
   search: { searchers: [validatorSearcher] },
   additions: { front, transaction: proposalsOfTransaction, members: openProposals },
@@ -43,6 +45,12 @@ export const validatorsPages: ModulePages = {
     ),
     'validators.proposeEther': described<{ token: string }>(
       ({ token }, names) => html`Proposal ${changeWords({ type: 'ether', token }, names)}`,
+    ),
+    'validators.proposeParameters': described<{ values: readonly ParameterValue[]; from: number }>(
+      (change, names) => html`Proposal ${changeWords({ ...change, type: 'parameters' }, names)}`,
+    ),
+    'validators.proposeEngine': described<{ engine: VotableEngine }>(
+      ({ engine }, names) => html`Proposal ${changeWords({ type: 'engine', engine }, names)}`,
     ),
     'validators.vote': described<{ proposal: string }>(
       ({ proposal }) => html`Vote for the proposal ${transactionLink(proposal)}`,

@@ -21,14 +21,15 @@ import {
   type Query,
   type Row,
   type RpcCall,
+  renderResult,
   rows,
   timeElement,
   transactionLink,
   transactionUrl,
   validatorLink,
 } from '../../../explorer/module.ts';
-import { changeConcerns } from '../../../ledger/system/validators/change.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
+import { settingText } from '../client/parameter-texts.ts';
 
 interface ProposalView {
   readonly id: string;
@@ -124,7 +125,7 @@ export function changeWords(change: ProposalState['change'], names: Names): Html
   if (change.type === 'rules') return html`that the network follows version ${change.version} of the rules`;
   if (change.type === 'ether') return html`that ${change.token} becomes the ether of contracts`;
   if (change.type === 'engine') return html`that the network moves to the engine ${change.engine}`;
-  if (change.type === 'parameters') return html`that the network has ${changeConcerns(change)}`;
+  if (change.type === 'parameters') return html`that the network sets ${settingText(change)}`;
   const { type, key } = change;
   const validator = type !== 'add' || names.validators.has(key) ? validatorLink(names, key) : html`${change.name}`;
   if (type === 'remove') return html`that ${validator} is no longer a validator`;
@@ -159,6 +160,14 @@ export async function openProposals(call: RpcCall, query: Query): Promise<ListAd
         rows(items.map(proposal => proposalRow(proposal, names))),
       ),
   };
+}
+
+/** The open proposals of parameters and engines; null if there are none. */
+export async function openProposalList(call: RpcCall, names: Names): Promise<Part> {
+  return renderResult(await fetchWholeList(page => call('validator_listProposals', page)), all => {
+    const shown = all.filter(({ change }) => change.type === 'parameters' || change.type === 'engine');
+    return shown.length === 0 ? null : rows(shown.map(proposal => proposalRow(proposal, names)));
+  });
 }
 
 export async function proposalCount(call: RpcCall): Promise<Addition> {

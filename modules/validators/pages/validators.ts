@@ -82,7 +82,10 @@ export const validators: PageHandler = async call => {
     ],
     'figures',
   );
-  const links = pagination([['Keys and proposals', '/members']]);
+  const links = pagination([
+    ['Keys and proposals', '/members'],
+    ['Engine and parameters', '/parameters'],
+  ]);
   return page(
     'Validators',
     html`<h1>Validators</h1>

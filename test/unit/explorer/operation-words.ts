@@ -230,6 +230,12 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     new RegExp(`^Proposal that ${name} gets the key ed25519:\\w+$`),
   ],
   ['validators.proposeEther', { token: 'QRT' }, /^Proposal that QRT becomes the ether of contracts$/],
+  [
+    'validators.proposeParameters',
+    { values: [{ name: 'limits.operationsMax', value: 50 }], from: 9 },
+    /^Proposal that the network sets limits.operationsMax=50 from height 9$/,
+  ],
+  ['validators.proposeEngine', { engine: 'pbft' }, /^Proposal that the network moves to the engine pbft$/],
   ['validators.vote', { proposal: PROPOSAL_ID }, /^Vote for the proposal 5a5a5a5a…$/],
   ['validators.withdraw', { proposal: PROPOSAL_ID }, /^Withdrawal of support for the proposal 5a5a5a5a…$/],
   [

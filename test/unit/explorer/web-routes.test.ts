@@ -52,6 +52,7 @@ const VISITS: readonly (readonly [route: string, query: Query, shows: readonly s
     ['<dt>Created by</dt>', 'can move it from one account to another', '<a href="/member/shop">The shop'],
   ],
   ['/validators', {}, ['v0', 'Missed votes', '<strong class="fault">2 of 2</strong>', '<time-chart']],
+  ['/parameters', {}, ['<dd>pbft</dd>', 'limits.transactionBytesMax', '16384 to 307200', '>fixed<']],
   ['/about', { id: 'urn:epc:id:sgln:4012345.00025.0' }, ['Location 4012345000252', 'None is recorded']],
   ['/recalls', { id: SERIAL(3) }, ['Recalls that concern', 'None.']],
   ['/members', {}, ['The shop', 'v0', 'Voting power (total 10)', 'that <', 'is no longer a validator']],

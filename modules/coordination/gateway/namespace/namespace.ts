@@ -117,6 +117,7 @@ export async function openNamespace(options: NamespaceOptions): Promise<Namespac
   namespace.every(ACCESS_CHECK_MS, async () => {
     access = (await fetchEntry(rpc, namespaces, name)) ?? access;
   });
+  namespace.every(ACCESS_CHECK_MS, () => writer.refreshLimits());
   namespace.every(CONFIRMATION_MS, () => follower.sync());
   return namespace;
 }

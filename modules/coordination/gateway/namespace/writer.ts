@@ -53,8 +53,8 @@ export interface WriterPorts {
 
 export class Writer {
   readonly #ports: WriterPorts;
-  readonly #capacity: BatchLimits<Pick<Waiting, 'operation'>>;
   readonly #inFlight = new Set<readonly Waiting[]>();
+  #capacity: BatchLimits<Pick<Waiting, 'operation'>>;
   #queue: Waiting[] = [];
   #queuedBytes = 0;
   #isScheduled = false;
@@ -89,6 +89,12 @@ export class Writer {
     return waiting.promise;
   }
 
+  /** A vote can change them. */
+  async refreshLimits(): Promise<void> {
+    const status = await this.#ports.rpc.call('chain_getStatus', {}, { totalTimeoutMs: REQUEST_TIMEOUT_MS });
+    if (status.ok) this.#capacity = operationCapacity(status.value.limits);
+  }
+
   #setQueue(queue: Waiting[]): void {
     this.#queue = queue;
     this.#queuedBytes = queue.reduce((sum, waiting) => sum + this.#capacity.sizeOf(waiting), 0);
@@ -105,9 +111,9 @@ export class Writer {
 
   /** While a transaction is on its way, requests gather for the next, until that is full. */
   #take(): readonly Waiting[] {
-    const { operationsMax, transactionBytesMax } = this.#ports.status.limits;
+    const { countMax, bytesMax } = this.#capacity;
     const isPressing = this.#inFlight.size === 0 || this.#queue[0]?.isUrgent;
-    const mayBeFull = this.#queue.length >= operationsMax || this.#queuedBytes >= transactionBytesMax;
+    const mayBeFull = this.#queue.length >= countMax || this.#queuedBytes >= bytesMax;
     if (this.#inFlight.size >= IN_FLIGHT_MAX || !(isPressing || mayBeFull)) return [];
     const blocked = new Set([...this.#inFlight].flat().map(({ order }) => order));
     const ready = this.#queue.filter(({ order }) => order === undefined || !blocked.has(order));
@@ -132,8 +138,13 @@ export class Writer {
       .then(signed => submitUntilFinal(rpc, signed, { timeoutMs: GIVE_UP_MS, signal }))
       .catch(error => (signal.aborted ? null : asVaultFault(error)));
     if (sent === null) return;
+    const isOverLimit = !sent.ok && isTooMuch(sent.error.code);
+    if (isOverLimit) await this.refreshLimits();
     this.#inFlight.delete(batch);
-    if (!sent.ok) {
+    if (isOverLimit && batch.length === 1) batch[0]!.reject(tooLarge());
+    else if (isOverLimit && firstBatch(batch, this.#capacity).length < batch.length)
+      this.#setQueue([...batch, ...this.#queue]);
+    else if (!sent.ok) {
       this.#ports.onFault(sent.error);
       this.#lose(batch, new FaultError(sent.error));
     } else if (sent.value.succeeded) this.#answer(batch, sent.value);

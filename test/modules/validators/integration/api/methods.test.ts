@@ -26,6 +26,17 @@ test('validator_list and validator_listProposals return validators and proposals
   ]);
 });
 
+test('validator_getParameters returns what genesis sets, with the ranges of votes', async () => {
+  const { parameters, ...rest } = await rpc.call('validator_getParameters');
+  expect(rest).toEqual({ height: 2, engine: 'pbft', engines: [{ engine: 'pbft', from: 1 }], scheduled: [] });
+  expect(parameters).toContainEqual({ name: 'limits.windowMs', value: 600_000, range: null });
+  expect(parameters).toContainEqual({
+    name: 'limits.offlineWindowMs',
+    value: 2_592_000_000,
+    range: { min: 2_592_000_000, max: 31_622_400_000 },
+  });
+});
+
 test('validator_getActivity counts proposals, votes and missed votes', async () => {
   const activity = await rpc.call('validator_getActivity');
   expect(activity.blocks).toMatchObject([{ height: 1, transactions: 2 }, { height: 2 }]);
