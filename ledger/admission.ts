@@ -7,10 +7,10 @@
 import type { BlockState } from './block-state.ts';
 import { hasReserveLeft, mayUseReserve } from './budget/reserve.ts';
 import { DailyUse, nextDayAt } from './budget/use.ts';
-import { type ChainConfig, configAfter, type Voted } from './chain-config.ts';
+import { configAfter, type Voted } from './chain-config.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
 import type { LedgerModule } from './module/module.ts';
-import type { Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
+import type { ChainConfig, Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
 import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
 import { BYTES_BUDGETED } from './rules-version.ts';
 import { type SenderCache, type SenderState, senderStateOf } from './sender-cache.ts';

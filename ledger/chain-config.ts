@@ -1,17 +1,9 @@
 /** The engine and the parameters that are in force: those of genesis, as votes have changed them. */
 
-import type { EngineParams } from './genesis/genesis.ts';
-import type { Limits } from './module/operation.ts';
+import type { ChainConfig } from './module/operation.ts';
 import type { StateReader } from './state/overlay.ts';
 import { epochs, type ParameterValue, votedValues } from './system/validators/voted.ts';
 import type { Epoch } from './types/epoch.ts';
-
-export interface ChainConfig {
-  readonly engine: string;
-  readonly consensus: EngineParams;
-  readonly limits: Limits;
-  readonly budget: { readonly bytesPerDay: number };
-}
 
 /** What a state says about the {@link ChainConfig}. */
 export interface Voted {

@@ -18,11 +18,11 @@ import {
 import type { BlockState } from './block-state.ts';
 import { receiptBytes } from './budget/measure.ts';
 import { DailyUse } from './budget/use.ts';
-import { type ChainConfig, configAfter } from './chain-config.ts';
+import { configAfter } from './chain-config.ts';
 import { extendDedupWindow } from './dedup-window.ts';
 import { clipConcerns, createEventCollector } from './event-collector.ts';
 import type { OpenBlock } from './module/module.ts';
-import { type Context, type Outcome, refuse, type Sender } from './module/operation.ts';
+import { type ChainConfig, type Context, type Outcome, refuse, type Sender } from './module/operation.ts';
 import { storeOfflineId } from './offline-transactions.ts';
 import {
   ACCESSES_LIMITED,

@@ -57,11 +57,10 @@ export function registerStandby(node: Command): void {
 }
 
 async function create(options: CreateOptions, { home, output }: Context): Promise<void> {
-  const [{ checkHasStandby }, homes, { relateHomes }, { lastEngineOf }] = await Promise.all([
+  const [{ checkHasStandby }, homes, { relateHomes }] = await Promise.all([
     import('../../node/signer/server.ts'),
     import('../../node/composition/standby-home.ts'),
     import('../../node/rpc/auth/related-homes.ts'),
-    import('../../node/audit/last-engine.ts'),
   ]);
   const primary = loadHome(home, process.env);
   const { validator, genesis, config } = primary;
@@ -73,7 +72,7 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
     });
   if (!config.validator.standby) {
     checkNotRunning(home);
-    checkHasStandby(await lastEngineOf(primary));
+    checkHasStandby(await homes.lastEngineOf(primary));
   }
   const out = checkNewDirectory(options.out ?? `${home}-standby`, 'HOME_EXISTS');
   const signerHome =

@@ -7,12 +7,11 @@ import { parseGenesis } from '../../ledger/genesis/file.ts';
 import {
   addressOf,
   ENGINE_PARAMS_DEFAULT,
-  type EngineParams,
   type Genesis,
   LIMITS_DEFAULT,
   type OwnParams,
 } from '../../ledger/genesis/genesis.ts';
-import type { Limits, Role } from '../../ledger/module/operation.ts';
+import type { EngineParams, Limits, Role } from '../../ledger/module/operation.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';

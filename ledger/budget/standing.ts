@@ -1,6 +1,6 @@
 /** Where a member stands with its budget, for those who show it. */
 
-import type { ChainConfig } from '../chain-config.ts';
+import type { ChainConfig } from '../module/operation.ts';
 import type { StateReader } from '../state/overlay.ts';
 import { NO_BUDGET } from '../system/validators/parameter-ranges.ts';
 import type { MemberId, Millis } from '../types/ids.ts';

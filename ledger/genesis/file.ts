@@ -1,6 +1,6 @@
 /** Parses and checks a `genesis.json`. docs/protocol/genesis.md describes its fields. */
 
-import type { Limits } from '../module/operation.ts';
+import type { EngineParams, Limits } from '../module/operation.ts';
 import { OFFLINE_TRANSACTIONS_MAX } from '../offline-transactions.ts';
 import { FIRST_VERSION } from '../rules-version.ts';
 import { NODE_ROLES, type NodeRole } from '../system/members/network-node.ts';
@@ -25,7 +25,6 @@ import {
   addressOf,
   bondKey,
   ENGINE_PARAMS_DEFAULT,
-  type EngineParams,
   evmSectionOf,
   type Genesis,
   type GenesisAccount,

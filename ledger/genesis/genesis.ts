@@ -6,10 +6,9 @@
 
 import { sha256Hex } from '#crypto';
 import type { Rules } from '../admission.ts';
-import type { ChainConfig } from '../chain-config.ts';
 import { accountAddress } from '../crypto/keys.ts';
 import { type LedgerModule, operationsByKind } from '../module/module.ts';
-import type { Limits } from '../module/operation.ts';
+import type { ChainConfig, EngineParams, Limits } from '../module/operation.ts';
 import { BYTES_BUDGETED, FIRST_VERSION, PARAMETERS_SINCE, RULES_VERSION_MAX } from '../rules-version.ts';
 import { type Holders, holders } from '../system/members/account.ts';
 import { type NetworkNode, nodeRole } from '../system/members/network-node.ts';
@@ -49,15 +48,6 @@ import type { Reader } from '../types/reader.ts';
 import type { Succession } from '../types/succession.ts';
 import { canonicalText } from '../types/support/interned.ts';
 import { VALIDATORS_MAX } from '../types/validator.ts';
-
-/** Timing parameters of the consensus engine, in ms. `consensus/core.ts` explains them. */
-export interface EngineParams {
-  readonly viewTimeoutMs: number;
-  readonly viewTimeoutMsMax: number;
-  readonly blockIntervalMinMs: number;
-  readonly heartbeatMs: number;
-  readonly driftMs: number;
-}
 
 /** Whole-number parameters that only one engine has, by name. The engine defines their meaning and range. */
 export type OwnParams = Readonly<Record<string, number>>;
@@ -349,7 +339,7 @@ export const genesis: Codec<Genesis> = {
 export const BYTES_PER_DAY_DEFAULT = 50_000_000_000;
 
 /** A network that began with earlier rules has no budget until its validators vote for one. */
-export const firstConfigOf = ({ consensus, limits, rulesVersion }: Genesis): ChainConfig => ({
+const firstConfigOf = ({ consensus, limits, rulesVersion }: Genesis): ChainConfig => ({
   engine: consensus.engine,
   consensus: consensus.params,
   limits,

@@ -3,7 +3,6 @@
  * only its {@link Context}.
  */
 
-import type { ChainConfig } from '../chain-config.ts';
 import type { RecoverableSignature } from '../crypto/port.ts';
 import { Overlay, type StateReader } from '../state/overlay.ts';
 import type { Address } from '../types/address.ts';
@@ -41,6 +40,23 @@ export interface Sender {
   readonly member: MemberId;
   /** The roles that both the account and its member have. */
   readonly roles: readonly Role[];
+}
+
+/** Timing parameters of the consensus engine, in ms. `consensus/core.ts` explains them. */
+export interface EngineParams {
+  readonly viewTimeoutMs: number;
+  readonly viewTimeoutMsMax: number;
+  readonly blockIntervalMinMs: number;
+  readonly heartbeatMs: number;
+  readonly driftMs: number;
+}
+
+/** The engine and the parameters of a network at one height. */
+export interface ChainConfig {
+  readonly engine: string;
+  readonly consensus: EngineParams;
+  readonly limits: Limits;
+  readonly budget: { readonly bytesPerDay: number };
 }
 
 /** Limits of the network, from genesis or by vote. None is higher than that of the wire format. */

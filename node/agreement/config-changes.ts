@@ -1,6 +1,8 @@
 /** Tells the operator when a vote has changed the engine or a parameter. */
+
 import type { BlockState } from '../../ledger/block-state.ts';
-import { type ChainConfig, configAfter } from '../../ledger/chain-config.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
+import type { ChainConfig } from '../../ledger/module/operation.ts';
 import type { Log } from '../log/log.ts';
 
 /** Returns a function to call with each new head. */

@@ -2,7 +2,8 @@
 
 import type { Config } from '../../consensus/core.ts';
 import type { BlockState } from '../../ledger/block-state.ts';
-import { type ChainConfig, configAfter } from '../../ledger/chain-config.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
+import type { ChainConfig } from '../../ledger/module/operation.ts';
 import { activeSet, type RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';

@@ -3,18 +3,34 @@
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { publicKeyOf } from '#crypto';
+import { configAfter } from '../../ledger/chain-config.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
+import { withStore } from '../audit/stopped-node.ts';
 import { configText } from '../home/config.ts';
 import { syncDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
-import { copyStateFile } from '../home/imported-state.ts';
+import { copyStateFile, loadImportedState } from '../home/imported-state.ts';
 import { createKey, validatorKeyPath } from '../home/keys.ts';
 import { endpointText, moduleValuesOf } from '../home/settings.ts';
 import { peerAddress } from '../network/multiaddr.ts';
 import { inheritAccess } from '../rpc/auth/related-homes.ts';
 import { beginRecord } from '../signer/server.ts';
+import { resumeChain } from '../state/resume.ts';
+import { hasDatabase } from '../storage/level/level.ts';
 
 const UNSPECIFIED: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
+
+/** Returns the engine that was in force when a node stopped. Throws the faults of opening its store. */
+export async function lastEngineOf(home: Home): Promise<string> {
+  const { genesis, dataDirectory } = home;
+  // Opening the store would create one.
+  if (!hasDatabase(join(dataDirectory, 'level'))) return genesis.consensus.engine;
+  return withStore(home, async (store, cache, modules) => {
+    const loadImported = () => loadImportedState(home.path, genesis);
+    const { rules, head } = await resumeChain(genesis, modules, store, cache, () => {}, loadImported);
+    return configAfter(rules, head).engine;
+  });
+}
 
 /** Copies the validator's key into the home of a new signer. */
 export async function writeSignerHome(directory: string, primary: Home, validator: PublicKey): Promise<void> {

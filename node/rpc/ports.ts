@@ -4,10 +4,9 @@
  */
 
 import type { Evidence, Status } from '../../consensus/core.ts';
-import type { ChainConfig } from '../../ledger/chain-config.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import type { EnvelopeReader } from '../../ledger/mempool/envelopes.ts';
-import type { Limits, ModuleState } from '../../ledger/module/operation.ts';
+import type { ChainConfig, Limits, ModuleState } from '../../ledger/module/operation.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';

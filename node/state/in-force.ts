@@ -1,8 +1,8 @@
 import type { CoreSpec, Params } from '../../consensus/core.ts';
 import { engines } from '../../consensus/registry.ts';
 import type { Chain } from '../../ledger/chain.ts';
-import { type ChainConfig, configAfter } from '../../ledger/chain-config.ts';
-import type { Limits } from '../../ledger/module/operation.ts';
+import { configAfter } from '../../ledger/chain-config.ts';
+import type { ChainConfig, Limits } from '../../ledger/module/operation.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 
 /**

@@ -1,8 +1,8 @@
 /** A vote on parameters: what it may set, and how its values come into force at their height. */
 
-import { type ChainConfig, withValues } from '../../chain-config.ts';
+import { withValues } from '../../chain-config.ts';
 import type { BlockContext, OpenBlock } from '../../module/module.ts';
-import { type Context, done, type Outcome, refuse } from '../../module/operation.ts';
+import { type ChainConfig, type Context, done, type Outcome, refuse } from '../../module/operation.ts';
 import { CONFIG_VOTED } from '../../rules-version.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { CERTIFICATE_RULES } from '../../types/certificate.ts';

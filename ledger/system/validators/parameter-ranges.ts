@@ -1,8 +1,9 @@
 /** The parameters that validators can vote on, and the values with which a network keeps running. */
 
-import type { ChainConfig } from '../../chain-config.ts';
+import type { ChainConfig } from '../../module/operation.ts';
 import { OFFLINE_TRANSACTIONS_MAX } from '../../offline-transactions.ts';
 import { BLOCK_BYTES_MAX, BLOCK_TRANSACTIONS_MAX } from '../../types/block.ts';
+import { compareText } from '../../types/bytes.ts';
 import { OPERATIONS_MAX, TRANSACTION_BYTES_MAX } from '../../types/transaction.ts';
 import { CODE_BYTES_LIMIT, GAS_LIMIT, PARAMETERS_DEFAULT, type Parameters } from './parameters.ts';
 import type { ParameterValue } from './voted.ts';
@@ -53,7 +54,7 @@ export const PARAMETER_RANGES: ReadonlyMap<string, Range> = new Map([
 ]);
 
 /** With the one that no vote changes, in the order of their names. */
-export const PARAMETER_NAMES: readonly string[] = [...PARAMETER_RANGES.keys(), 'limits.windowMs'].sort();
+export const PARAMETER_NAMES: readonly string[] = [...PARAMETER_RANGES.keys(), 'limits.windowMs'].sort(compareText);
 
 export function parameterValue(sections: Partial<ParameterSections>, name: string): number {
   const [section, key] = name.split('.') as [keyof ParameterSections, never];

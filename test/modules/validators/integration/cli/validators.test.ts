@@ -120,3 +120,10 @@ it('tx show names the change that a vote is for, unless the node answers with an
   const offline = await runCli(['tx', 'show', file, '--genesis', join(network, 'genesis.json')]);
   expect(offline.stdout).toMatch(/change +not known: with --genesis/);
 });
+
+it('a standby pair does not propose an engine under which it could not vote', async () => {
+  engine = 'pbft';
+  answers.node_getInfo = () => ({ validatorKey: keyOf(1), standbyRole: 'primary' });
+  expect((await signed('propose', 'engine', 'raft')).stderr).toMatch(/^error: STANDBY_PAIR: .+ under raft; stop/m);
+  expect((await signed('propose', 'engine', 'raft', '--anyway')).code).toBe(0);
+});
