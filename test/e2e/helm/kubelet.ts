@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, closeSync, mkdirSync, openSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { choosePorts } from '../../../cli/network/ports.ts';
@@ -63,7 +63,7 @@ export class Kubelet {
     for (const [at, port] of PORTS.entries())
       if (!this.#ports.has(`${workload}:${port}`)) this.#ports.set(`${workload}:${port}`, free[at]!);
     rmSync(this.#pathOf(pod), { recursive: true, force: true });
-    await this.mount(pod);
+    await this.#mount(pod);
     const secrets = await this.#terminal.list('secret');
     const resolve = ({ value = '', valueFrom }: Variable): string | undefined => {
       if (valueFrom === undefined) return value;
@@ -106,23 +106,26 @@ export class Kubelet {
     await Promise.all(running.flatMap(({ child }) => [once(child, 'exit'), process.kill(-child.pid!, 'SIGKILL')]));
   }
 
-  /** Creates the volumes of a pod, and brings those of Secrets and ConfigMaps up to date. */
-  async mount(pod: Pod): Promise<void> {
+  /** Creates the volumes of a pod, with the modes and links that they have under Kubernetes. */
+  async #mount(pod: Pod): Promise<void> {
     const secrets = await this.#terminal.list('secret');
     const configMaps = await this.#terminal.list('configmap');
     for (const volume of pod.spec.volumes) {
       const directory = this.#directoryOf(pod, volume);
       mkdirSync(directory, { recursive: true });
+      chmodSync(directory, volume.persistentVolumeClaim ? 0o2775 : 0o2777);
+      if (volume.persistentVolumeClaim) mkdirSync(join(directory, 'lost+found'), { recursive: true });
       const projection = volume.secret ?? volume.configMap;
       if (projection === undefined) continue;
       const name = volume.secret?.secretName ?? volume.configMap!.name;
       const source = (volume.secret ? secrets : configMaps).find(({ metadata }) => metadata.name === name);
       if (source === undefined && projection.optional) continue;
       if (source === undefined) throw new Error(`${pod.metadata.name} needs ${name}, which does not exist`);
+      mkdirSync(join(directory, '..data'));
       for (const { key, path } of projection.items ?? Object.keys(source.data).map(key => ({ key, path: key }))) {
         const content = Buffer.from(source.data[key]!, volume.secret ? 'base64' : 'utf8');
-        rmSync(join(directory, path), { force: true });
-        writeFileSync(join(directory, path), content, { mode: projection.defaultMode });
+        writeFileSync(join(directory, '..data', path), content, { mode: projection.defaultMode });
+        symlinkSync(join('..data', path), join(directory, path));
       }
     }
   }

@@ -269,7 +269,7 @@ it('stops a node that is not ready, verifies it, and starts it again', async () 
   expect(await north.record('second')).toContain('north/first');
 });
 
-it('restores the keys of a node and its signer in new volumes', async () => {
+it('restores the keys of a node and its signer in new volumes, but not its tokens', async () => {
   await north.follow('Backing up the keys');
   await north.follow('Backing up the keys', 1);
   const keysOf = async () => (await north.run('quorate node status')).match(/\b(nodeKey|validatorKey|genesisId) .*/gm);
@@ -284,6 +284,8 @@ it('restores the keys of a node and its signer in new volumes', async () => {
   await north.kubelet.start('quorate');
   await north.kubelet.untilLogged('quorate', 'signer', 'the node is connected');
   await north.kubelet.untilLogged('quorate', 'node', 'answers at');
+  await expect(keysOf()).rejects.toThrow('AUTH_TOKEN_INVALID');
+  north.terminal.env.QUORATE_AUTH_TOKEN = await north.run('token quorate read operator');
   expect(await keysOf()).toEqual(before);
   expect(before).toHaveLength(3);
 });
@@ -344,8 +346,16 @@ it('keeps the keys of the signer and of a gateway in a vault, and starts no seco
   const operator = newOperator('vaulted');
   const { terminal, kubelet } = operator;
   await terminal.enter('vaulted');
-  await vault.run('vault secrets enable transit');
-  terminal.write('north.token', `${vault.environment.VAULT_TOKEN}\n`);
+  await vault.run(`vault secrets enable transit
+    for key in north etcd; do
+      vault policy write $key - <<END
+        path "transit/sign/$key"      { capabilities = ["update"] }
+        path "transit/keys/$key"      { capabilities = ["read", "update"] }
+        path "auth/token/lookup-self" { capabilities = ["read"] }
+        path "auth/token/renew-self"  { capabilities = ["update"] }
+END
+      vault token create -policy=$key -no-default-policy -period=72h -field=token > ${terminal.directory}/$key.token
+    done`);
   copyFileSync(vault.environment.VAULT_CACERT, operator.pathOf('vault-ca.crt'));
   const values = blocksOf('Keys in a vault', 'yaml')[0]!.replace(/https:\S+/, vault.environment.VAULT_ADDR);
   operator.addValues(`${values}api: { access: tls, tlsSecret: shared }\n`);
@@ -369,7 +379,7 @@ it('keeps the keys of the signer and of a gateway in a vault, and starts no seco
   await operator.run(`quorate wallet create etcd --vault-key transit/etcd
     quorate members add-account north --key "$(key etcd)" --roles submit --wallet north
     kubectl create secret generic quorate-etcd --from-file token=<(token quorate read,submit etcd; echo) \\
-      --from-file wallet.json=.quorate/wallets/etcd.json --from-file vault-token=north.token
+      --from-file wallet.json=.quorate/wallets/etcd.json --from-file vault-token=etcd.token
     ${UPGRADE}`);
   await operator.start('quorate-etcd');
   await kubelet.untilLogged('quorate-etcd', 'gateway', 'etcd clients are served');
