@@ -64,6 +64,7 @@ export async function storedEvents(directory: string, from?: StoredEvents): Prom
     await store.commit({ block, receipts: [], certificate: null, changes: first.changes, undo });
   }
   const chain = {
+    rules: rulesOf(genesis, MODULES),
     get head() {
       return state;
     },
@@ -76,7 +77,7 @@ export async function storedEvents(directory: string, from?: StoredEvents): Prom
     store,
     agreement: { blocksBehind: () => 0 },
     genesis,
-    spec: engines.get('pbft')!.spec,
+    inForce: { spec: () => engines.get('pbft')!.spec },
     waiters: {},
     now: Date.now,
   };

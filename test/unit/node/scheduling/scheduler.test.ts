@@ -186,6 +186,7 @@ test('all client requests share one slice, whichever part of the node serves the
     chainReader({
       scheduler: testScheduler(),
       store: { header, lazyTransactions: () => null, lazyReceipts: () => null },
+      chain: {},
       genesis: { consensus: {} },
       waiters: {},
     } as never),
