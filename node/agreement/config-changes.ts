@@ -1,4 +1,4 @@
-/** Tells the operator when a vote has changed the engine or a parameter. */
+/** Tells the operator when a vote has changed the engine, or a parameter other than those of contracts. */
 
 import type { BlockState } from '../../ledger/block-state.ts';
 import { configAfter } from '../../ledger/chain-config.ts';

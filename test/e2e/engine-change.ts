@@ -35,7 +35,7 @@ import {
 /** `engines`: the one in genesis, then those that votes choose. The leader is killed at each change. */
 export async function changeEngines(
   context: TestContext,
-  [engine, ...later]: readonly VotableEngine[],
+  [engine, ...later]: readonly [VotableEngine, ...VotableEngine[]],
   rulesVersion = 7,
 ) {
   const voters = createVoters(4);

@@ -120,7 +120,9 @@ it('a node holds on to no old version of the state, which would keep all later c
   const { snapshot, nodes, strings } = JSON.parse(readFileSync(join(directory, readdirSync(directory)[0]!), 'utf8'));
   const [object, name] = [snapshot.meta.node_types[0].indexOf('object'), strings.indexOf('Version')];
   const { length: fields } = snapshot.meta.node_fields;
-  const versions = nodes.filter((type, at) => at % fields === 0 && type === object && nodes[at + 1] === name);
+  const versions = nodes.filter(
+    (type: number, at: number) => at % fields === 0 && type === object && nodes[at + 1] === name,
+  );
   expect(versions.length).toBeGreaterThan(0);
   expect(versions.length).toBeLessThan(20);
 });

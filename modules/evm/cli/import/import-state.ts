@@ -60,7 +60,8 @@ export async function importState(
 /** Refuses, before the long work, a genesis that can take no import. */
 function checkOpen(path: string, before: GenesisFile, { member }: ImportOptions): void {
   if (before.genesis.evm?.state) return;
-  withImport(before, [], { ...PARAMETERS_DEFAULT, state: { hash: '0'.repeat(64) as Hash, member } });
+  const { gasMax, ...defaults } = PARAMETERS_DEFAULT;
+  withImport(before, [], { ...defaults, state: { hash: '0'.repeat(64) as Hash, member } });
   const home = homeWithData(dirname(path));
   if (home === null && before.genesis.successions.length === 0) return;
   throw new FaultError({
