@@ -110,7 +110,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     files: start('node/', 'modules/(\\w+/)?(api|indexes)'),
     own: start(
       '(node|consensus|ledger|explorer)/',
-      'client/(api|transactions/outcome|reading/transfers|rpc/(node-url|consistency|timer)|text/(amount|decode-text|duration)).ts',
+      'client/(api|transactions/outcome|reading/(transfers|event-filter)|rpc/(node-url|consistency|timer)|text/(amount|decode-text|duration)).ts',
       'client/(vault/\\w+|wallet/(signing-key|vault-reference)).ts',
       'modules/(evm/client/encoded|sources/client/(amounts|questions)).ts',
       'modules/(\\w+/)?(rules|abi|api|indexes|replication|settings|solidity)',
@@ -123,8 +123,13 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /^$/,
   },
   {
+    files: start('gateways/follower/'),
+    own: start('gateways/follower/', 'cli/', 'modules/rules.ts', LIBRARY),
+    packages: /^(node:\w+|commander)$/,
+  },
+  {
     files: start('gateways/sql/'),
-    own: start('gateways/sql/', 'cli/', 'modules/tables.ts', LIBRARY),
+    own: start('gateways/(sql|follower)/', 'cli/', 'modules/tables.ts', LIBRARY),
     packages: /^(node:\w+|commander|pg)$/,
   },
   {

@@ -1,21 +1,18 @@
 /** The rows of consecutive blocks, which are written in one database transaction together with the cursors. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AskNode, Recorded, Table } from '../../client/module-tables.ts';
-import type { FullBlock } from '../../client/reading/block-stream.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
+import type { BlockBatch } from '../follower/batches.ts';
+import { checkContinues, type FinalBlock } from '../follower/follower.ts';
 import { type Cursor, type Cursors, readCursors, writeCursors } from './cursors.ts';
 import { type Database, UNAVAILABLE } from './database.ts';
 import { PendingRows } from './pending-rows.ts';
 
-/** Bounds the memory, but for one block. Larger batches are hardly faster. */
-const BYTES_MAX = 4 * 1024 * 1024;
 /** About the memory of an event that waits to be looked up. */
 const EVENT_BYTES = 500;
-/** How long rows wait for more while the export catches up. */
-const AGE_MS_MAX = 1_000;
 
-export class Batch {
+export class Batch implements BlockBatch {
   /** As they are after its blocks. */
   readonly cursors: Map<string, Cursor>;
   transactions = 0;
@@ -25,7 +22,6 @@ export class Batch {
   /** What waits for {@link lookUp}. */
   readonly #wanted = new Map<Table, Recorded[]>();
   #wantedBytes = 0;
-  readonly #began = performance.now();
 
   constructor(tables: readonly Table[], genesis: Genesis, before: Cursors) {
     this.cursors = new Map(before);
@@ -34,19 +30,18 @@ export class Batch {
     this.#rows = new Map(tables.map(table => [table, new PendingRows(table)]));
   }
 
-  get isDue(): boolean {
-    const bytes = this.#rows.values().reduce((sum, rows) => sum + rows.bytes, this.#wantedBytes);
-    return bytes >= BYTES_MAX || performance.now() - this.#began >= AGE_MS_MAX;
+  get bytes(): number {
+    return this.#rows.values().reduce((sum, rows) => sum + rows.bytes, this.#wantedBytes);
   }
 
   /** Adds a block to the tables that lack it. Throws OTHER_HISTORY unless it follows their last one. */
-  add(block: FullBlock): void {
-    const { height, parent } = block.header;
+  add(block: FinalBlock): void {
+    const { height } = block.header;
     const recorded = recordedIn(block);
     for (const [table, rows] of this.#rows) {
       const cursor = this.cursors.get(table.name)!;
       if (cursor.height >= height) continue;
-      if (cursor.block_id !== parent) throw otherHistory(cursor, parent);
+      checkContinues({ height, index: 0, lastBlock: cursor.block_id }, block);
       if (height === 0) table.atGenesis?.(rows, this.#genesis);
       table.onBlock?.(rows, block);
       for (const each of recorded) table.onTransaction?.(rows, each, this.#genesis);
@@ -76,16 +71,8 @@ export class Batch {
   }
 }
 
-const recordedIn = ({ header: { height, time }, transactions }: FullBlock): Recorded[] =>
-  transactions.map((transaction, index) => {
-    const { receipt } = transaction;
-    if (receipt !== null) return { height, time, index, transaction, receipt };
-    throw new FaultError({
-      code: 'PRUNED',
-      message: `the node no longer has the receipts of block ${height}`,
-      hint: 'use --rpc with a node that keeps more',
-    });
-  });
+const recordedIn = ({ header: { height, time }, transactions }: FinalBlock): Recorded[] =>
+  transactions.map((transaction, index) => ({ height, time, index, transaction, receipt: transaction.receipt }));
 
 /** Like an outage, it makes the exporter read the cursors again. */
 const overtaken = (): FaultError =>
@@ -93,14 +80,4 @@ const overtaken = (): FaultError =>
     code: UNAVAILABLE,
     message: 'another export writes to the same tables',
     hint: 'one is enough: stop the other',
-  });
-
-const otherHistory = ({ height, block_id }: Cursor, parent: string): FaultError =>
-  new FaultError({
-    code: 'OTHER_HISTORY',
-    message: `the database has the block ${block_id} at height ${height}, but the node has ${parent}`,
-    hint:
-      'compare that block with other members; ' +
-      'if the network has continued from an earlier one, export into a new database or --schema',
-    data: { height },
   });

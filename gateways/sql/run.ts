@@ -6,13 +6,13 @@ import { usageError } from '../../cli/fault.ts';
 import { readGenesis } from '../../cli/ledger/chain-info.ts';
 import { keepTrying } from '../../cli/ledger/keep-trying.ts';
 import { printable } from '../../cli/output/layout.ts';
-import type { Output } from '../../cli/output/output.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { TABLES } from '../../modules/tables.ts';
+import { progressReporter } from '../follower/progress.ts';
 import type { Target } from './database.ts';
-import { exportLedger, type Progress } from './exporter.ts';
+import { exportLedger } from './exporter.ts';
 
 export interface RunOptions {
   readonly to: string;
@@ -21,22 +21,15 @@ export interface RunOptions {
   readonly schema?: string;
 }
 
-const NOTE_INTERVAL_MS = 10_000;
 const TO_HINT = 'give sqlite:FILE, or postgres://USER@HOST:PORT/DATABASE';
 
 export async function runExport(options: RunOptions, { rpc, home, output }: Context): Promise<void> {
   const { follow = false } = options;
   const target = await targetOf(options);
   const genesis = genesisOf(options, home);
-  const show = progressShower(output, follow);
   const { onRetry } = keepTrying(output);
   const to = target.name;
-
-  async function onProgress(progress: Progress): Promise<void> {
-    if (!(follow && output.json)) return show(progress);
-    output.answerLine({ to, ...progress }, () => '');
-    await output.drained();
-  }
+  const onProgress = progressReporter(output, to, follow);
 
   // Closing the database also leaves SQLite's in one file.
   const done = await abortOnTerminationSignal(signal =>
@@ -75,24 +68,4 @@ function genesisOf({ genesis }: RunOptions, home: string): Genesis {
     `the first balances are in the genesis, and there is no ${path}`,
     'give the genesis.json of the network with --genesis; every node has it in its directory',
   );
-}
-
-/** Shows a bar on a terminal until the export has caught up. Later, and elsewhere, a line says when it is behind. */
-function progressShower(output: Output, follow: boolean): (progress: Progress) => void {
-  let bar: { readonly from: number; readonly to: number; readonly show: (done: number) => void } | undefined;
-  let quietUntil = performance.now() + NOTE_INTERVAL_MS;
-  let hasCaughtUp = false;
-  return ({ height, finalHeight }) => {
-    if (!hasCaughtUp) {
-      bar ??= { from: height, to: finalHeight, show: output.progress('Blocks', Math.max(0, finalHeight - height)) };
-      bar.show(Math.min(height, bar.to) - bar.from);
-      hasCaughtUp = height >= bar.to;
-      if (hasCaughtUp && follow) output.note(`Exported up to block ${height}; following until Ctrl-C.`);
-      if (process.stderr.isTTY) return;
-    }
-    if (height >= finalHeight) quietUntil = performance.now() + NOTE_INTERVAL_MS;
-    if (performance.now() < quietUntil) return;
-    quietUntil = performance.now() + NOTE_INTERVAL_MS;
-    output.note(`Exported up to block ${height} of ${finalHeight}.`);
-  };
 }

@@ -6,6 +6,7 @@
  * them share, and a subscriber whom it does not concern costs a look-up. The index must hold only what the block itself
  * says: otherwise a subscriber's items would depend on when others have read the block.
  */
+import { namesIn, spellingsOf } from '../../../client/reading/event-filter.ts';
 import { parsePublicKey } from '../../../ledger/crypto/keys.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -63,8 +64,7 @@ export function concernsFilter(
   subjects: readonly Subjects[],
   state: Pick<StateReader, 'newest'>,
 ): Result<ConcernsFilter, Fault> {
-  // The ledger writes public keys differently from the API, and hex in lower case.
-  const forms = new Set([concern, parsePublicKey(concern) ?? concern.replace(/^0x\w+$/, hex => hex.toLowerCase())]);
+  const forms = spellingsOf(concern);
   const member = isMemberId(concern) ? concern : null;
   const ids: string[] = [];
   for (const { idOf } of isLedgerId(concern) ? [] : subjects) {
@@ -141,7 +141,7 @@ class MentionIndex {
     note(this.names, summaryOf(this.transactions[at]!).sender, { at, events: [] });
     for (const event of this.#receipts[at]!.events) {
       const mention = { at, events: [event] };
-      for (const value of Object.values(event.attributes)) note(this.names, value, mention);
+      for (const value of namesIn(event)) note(this.names, value, mention);
     }
   }
 

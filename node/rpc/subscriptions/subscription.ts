@@ -5,6 +5,7 @@
  */
 
 import * as v from 'valibot';
+import { eventKindsOf } from '../../../client/reading/event-filter.ts';
 import type { LedgerModule } from '../../../ledger/module/module.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
@@ -188,7 +189,7 @@ function kindFault(topic: Topic, { kind }: Filter, modules: readonly LedgerModul
     topic === TOPICS.events
       ? [
           'event',
-          modules.flatMap(({ events }) => Object.keys(events)),
+          eventKindsOf(modules),
           'docs/reference/modules/ lists the events; for operations, subscribe to the topic transactions',
         ]
       : [

@@ -88,6 +88,7 @@ export async function startLedger(directory: string) {
   return {
     genesis,
     rpc,
+    rpcUrl,
     admin,
     alice,
     bob,

@@ -1,0 +1,70 @@
+/** Selects events by module, kind or account. */
+import type { ReceiptEvent } from '../../client/api.ts';
+import { eventKindsOf, namesIn, spellingsOf } from '../../client/reading/event-filter.ts';
+import { isAddress } from '../../ledger/types/address.ts';
+import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
+import { MODULES } from '../../modules/rules.ts';
+
+/** An event must match one entry of each list that has any. */
+export interface Conditions {
+  readonly modules: readonly string[];
+  readonly kinds: readonly string[];
+  /** As `concerns` of a subscription to events: an attribute names the account. */
+  readonly accounts: readonly string[];
+}
+
+export interface EventFilter {
+  /** Sorted and without repetitions, so that a stored filter can be compared. */
+  readonly conditions: Conditions;
+  matches(event: ReceiptEvent): boolean;
+}
+
+const moduleOf = (kind: string): string => kind.slice(0, kind.indexOf('.'));
+const sorted = (texts: readonly string[] = []): readonly string[] => [...new Set(texts)].sort();
+const isAccount = (text: string): boolean => isAddress(text) || /^0x[0-9a-fA-F]{40}$/.test(text);
+
+/** Returns INVALID_PARAMS for conditions that no event could match. */
+export function eventFilter(
+  given: { readonly [K in keyof Conditions]?: Conditions[K] | undefined },
+): Result<EventFilter, Fault> {
+  const modules = sorted(given.modules);
+  const kinds = sorted(given.kinds);
+  const fault = faultOf({ modules, kinds, accounts: given.accounts ?? [] });
+  if (fault !== null) return err(fault);
+  const accounts = sorted(given.accounts?.map(account => [...spellingsOf(account)].at(-1)!));
+  const names = new Set(accounts);
+  return ok({
+    conditions: { modules, kinds, accounts },
+    matches: event =>
+      (modules.length === 0 || modules.includes(moduleOf(event.kind))) &&
+      (kinds.length === 0 || kinds.includes(event.kind)) &&
+      (names.size === 0 || namesIn(event).some(name => names.has(name))),
+  });
+}
+
+function faultOf({ modules, kinds, accounts }: Conditions): Fault | null {
+  const knownKinds = eventKindsOf(MODULES);
+  const knownModules = sorted(knownKinds.map(moduleOf));
+  for (const name of modules) {
+    if (knownModules.includes(name)) continue;
+    const hint = didYouMean(name, knownModules, `give any of ${knownModules.join(', ')}`);
+    return invalid('module', name, 'is no module that has events', hint);
+  }
+  for (const kind of kinds) {
+    const hint = didYouMean(kind, knownKinds, 'docs/reference/modules/ lists the events');
+    if (!knownKinds.includes(kind)) return invalid('kind', kind, 'is no kind of event', hint);
+    if (modules.length > 0 && !modules.includes(moduleOf(kind)))
+      return invalid('kind', kind, 'is of none of the modules of the filter', 'name only kinds, or only modules');
+  }
+  const account = accounts.find(each => !isAccount(each));
+  if (account === undefined) return null;
+  return invalid('account', account, 'is no address', 'copy the whole address, which begins with qr1 or 0x');
+}
+
+const invalid = (parameter: string, value: string, problem: string, hint: string): Fault => ({
+  code: 'INVALID_PARAMS',
+  message: `${JSON.stringify(value.slice(0, 100))} ${problem}`,
+  hint,
+  data: { parameter },
+});

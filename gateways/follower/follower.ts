@@ -1,0 +1,143 @@
+/**
+ * Reads the final blocks of one network in order, for whatever copies them elsewhere. It changes nodes as needed, and
+ * ends with a code rather than leave a gap or mix two histories.
+ */
+import type { Receipt, RecordedTransaction } from '../../client/api.ts';
+import { blocksFrom, type FullBlock } from '../../client/reading/block-stream.ts';
+import { otherNetworkFault } from '../../client/rpc/node-faults.ts';
+import type { CallOptions, Rpc } from '../../client/rpc/rpc.ts';
+import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
+import { checkRulesKnown } from '../../ledger/system/validators/rules.ts';
+import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
+import type { Height } from '../../ledger/types/ids.ts';
+
+/** Where reading goes on. */
+export interface Cursor {
+  readonly height: Height;
+  /** Of the next event, among all events of that block. */
+  readonly index: number;
+  /** The block that was read last: that at `height` if `index` is above 0, and else its parent. Null if unknown. */
+  readonly lastBlock: string | null;
+}
+
+export interface FinalBlock extends FullBlock {
+  readonly transactions: readonly (RecordedTransaction & { readonly receipt: Receipt })[];
+}
+
+export interface FollowerOptions {
+  readonly rpc: Rpc;
+  /** By default, that of the first node that answers. */
+  readonly genesisId?: string | undefined;
+  /** Without it, reading ends at the block that was final when the follower was opened. */
+  readonly follow: boolean;
+  readonly signal: AbortSignal;
+  /** How long to wait for nodes that are down; without end by default. */
+  readonly retryTimeoutMs?: number;
+  onRetry?(fault: Fault): void;
+}
+
+/** How old the known final height may be while blocks are read. The lag that users see is computed from it. */
+const FINAL_HEIGHT_AGE_MS_MAX = 1_000;
+
+export const cursorAfter = ({ id, header }: FullBlock): Cursor => ({
+  height: header.height + 1,
+  index: 0,
+  lastBlock: id,
+});
+
+/** Several readers may share one. */
+export class Follower {
+  readonly genesisId: string;
+  readonly follows: boolean;
+  /** For other calls that go with reading. They wait for nodes as the follower does. */
+  readonly callOptions: CallOptions & { readonly signal: AbortSignal };
+  readonly #rpc: Rpc;
+  #finalHeight: Height = -1;
+  #askedAt = 0;
+
+  /** Unless it follows, it gives up on nodes that have never answered: their address may be wrong. */
+  static async open(options: FollowerOptions): Promise<Follower> {
+    const { rpc, follow, signal, onRetry, retryTimeoutMs = Number.POSITIVE_INFINITY } = options;
+    const patiently = { retryTimeoutMs, signal, ...(onRetry && { onRetry }) };
+    const first = follow ? patiently : { signal };
+    const genesisId = options.genesisId ?? unwrap(await rpc.call('chain_getStatus', {}, first)).genesisId;
+    const follower = new Follower(rpc, genesisId, follow, patiently);
+    await follower.refresh(first);
+    return follower;
+  }
+
+  private constructor(rpc: Rpc, genesisId: string, follows: boolean, callOptions: Follower['callOptions']) {
+    this.genesisId = genesisId;
+    this.follows = follows;
+    this.callOptions = callOptions;
+    this.#rpc = rpc;
+  }
+
+  /** The last final block that is known. */
+  get finalHeight(): Height {
+    return this.#finalHeight;
+  }
+
+  /**
+   * Returns the newest final block. Throws OTHER_NETWORK, or RULES_TOO_NEW: later rules may move tokens unseen.
+   */
+  async refresh(options: CallOptions = this.callOptions): Promise<FullBlock['header']> {
+    const status = unwrap(await this.#rpc.call('chain_getStatus', {}, options));
+    if (status.genesisId !== this.genesisId)
+      throw new FaultError({
+        ...otherNetworkFault('the node that answers', this.genesisId, status.genesisId),
+        hint: 'give nodes of that network in --rpc',
+      });
+    unwrap(checkRulesKnown(status.rulesVersion, RULES_VERSION_MAX));
+    // A node that is behind or cut off tells its status, but not its newest block.
+    const { header } = unwrap(await this.#rpc.call('chain_getBlock', {}, options));
+    this.#finalHeight = Math.max(this.#finalHeight, header.height);
+    this.#askedAt = performance.now();
+    return header;
+  }
+
+  /**
+   * Yields the block at the cursor, and all later ones. Throws as {@link refresh} does, PRUNED, or OTHER_HISTORY if they
+   * do not continue the cursor.
+   */
+  async *blocks(from: Cursor, stopped?: AbortSignal): AsyncGenerator<FinalBlock, void> {
+    if (this.#isPastEnd(from)) return;
+    const signal = stopped ? AbortSignal.any([this.callOptions.signal, stopped]) : this.callOptions.signal;
+    const options = { ...this.callOptions, signal };
+    let cursor = from;
+    for await (const block of blocksFrom(this.#rpc, from.height, { ...options, genesisId: this.genesisId })) {
+      const { height } = block.header;
+      const isOutdated = height > this.#finalHeight || performance.now() - this.#askedAt > FINAL_HEIGHT_AGE_MS_MAX;
+      if (this.follows && isOutdated) await this.refresh({ ...options, minHeight: height });
+      checkContinues(cursor, block);
+      yield withReceipts(block);
+      cursor = cursorAfter(block);
+      if (this.#isPastEnd(cursor)) return;
+    }
+  }
+
+  #isPastEnd({ height }: Cursor): boolean {
+    return !this.follows && height > this.#finalHeight;
+  }
+}
+
+/** Throws OTHER_HISTORY unless the block, which is that at the cursor, is of the history that was read before. */
+export function checkContinues({ height, index, lastBlock }: Cursor, { id, header }: FullBlock): void {
+  const [at, found] = index === 0 ? [height - 1, header.parent] : [height, id];
+  if (lastBlock === null || lastBlock === found) return;
+  throw new FaultError({
+    code: 'OTHER_HISTORY',
+    message: `the block ${lastBlock} was read at height ${at}, but the node has ${found}`,
+    hint: 'compare that block with other members; if the network has continued from an earlier one, begin a new copy',
+    data: { height: at },
+  });
+}
+
+function withReceipts(block: FullBlock): FinalBlock {
+  if (block.transactions.every(({ receipt }) => receipt !== null)) return block as FinalBlock;
+  throw new FaultError({
+    code: 'PRUNED',
+    message: `the node no longer has the receipts of block ${block.header.height}`,
+    hint: 'use --rpc with a node that keeps more',
+  });
+}
