@@ -1,5 +1,7 @@
 /** The part of module.ts for gateways and agents. Import it only from code that a command loads on demand. */
 
+export { Follower } from '../gateways/follower/follower.ts';
+export { NotTaken, persist, postWebhook } from '../gateways/webhook/post.ts';
 export { openFilesLimit } from '../node/composition/preflight.ts';
 export { httpStatus } from '../node/errors.ts';
 export { bearerToken, challengeOf } from '../node/rpc/auth/bearer.ts';

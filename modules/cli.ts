@@ -1,7 +1,7 @@
 /** The modules and gateways of the command line. One that places its commands after another's comes later. */
 
 import type { ModuleCli } from '../cli/module-cli.ts';
-import { exportCli } from '../gateways/sql/command.ts';
+import { exportCli } from '../gateways/export.ts';
 import { collectionsCli } from './collections/cli/module.ts';
 import { commitCli } from './commit/cli/module.ts';
 import { coordinationCli } from './coordination/cli/module.ts';

@@ -125,7 +125,13 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   {
     files: start('gateways/follower/'),
     own: start('gateways/follower/', 'cli/', 'modules/rules.ts', LIBRARY),
-    packages: /^(node:\w+|commander)$/,
+    packages: /^(node:\w+|commander|valibot)$/,
+  },
+  { files: start('gateways/export.ts'), own: start('gateways/\\w+/command.ts', 'cli/'), packages: /^commander$/ },
+  {
+    files: start('gateways/webhook/'),
+    own: start('gateways/(webhook|follower)/', '(cli|node)/', LIBRARY),
+    packages: /^(node:.+|commander)$/,
   },
   {
     files: start('gateways/sql/'),

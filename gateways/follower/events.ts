@@ -3,6 +3,9 @@ import type { ReceiptEvent } from '../../client/api.ts';
 import type { EventFilter } from './filter.ts';
 import { type Cursor, cursorAfter, type FinalBlock, type Follower } from './follower.ts';
 
+/** The media type of a body that is a whole event: the structured mode of CloudEvents. */
+export const CLOUD_EVENT_TYPE = 'application/cloudevents+json; charset=utf-8';
+
 export interface CloudEvent {
   readonly specversion: '1.0';
   /** `height:index:block id`. Every node gives an event the same one, and no other network or history has it. */

@@ -2,7 +2,7 @@
  * Reads the final blocks of one network in order, for whatever copies them elsewhere. It changes nodes as needed, and
  * ends with a code rather than leave a gap or mix two histories.
  */
-import type { Receipt, RecordedTransaction } from '../../client/api.ts';
+import type { BlockHeader, Receipt, RecordedTransaction } from '../../client/api.ts';
 import { blocksFrom, type FullBlock } from '../../client/reading/block-stream.ts';
 import { otherNetworkFault } from '../../client/rpc/node-faults.ts';
 import type { CallOptions, Rpc } from '../../client/rpc/rpc.ts';
@@ -33,11 +33,14 @@ export interface FollowerOptions {
   readonly signal: AbortSignal;
   /** How long to wait for nodes that are down; without end by default. */
   readonly retryTimeoutMs?: number;
+  /** For a reader that leaves it to the node to understand blocks. */
+  readonly acceptsAnyRules?: true;
   onRetry?(fault: Fault): void;
 }
 
 /** How old the known final height may be while blocks are read. The lag that users see is computed from it. */
 const FINAL_HEIGHT_AGE_MS_MAX = 1_000;
+const LONG_POLL_MS = 10_000;
 
 export const cursorAfter = ({ id, header }: FullBlock): Cursor => ({
   height: header.height + 1,
@@ -52,7 +55,10 @@ export class Follower {
   /** For other calls that go with reading. They wait for nodes as the follower does. */
   readonly callOptions: CallOptions & { readonly signal: AbortSignal };
   readonly #rpc: Rpc;
+  readonly #acceptsAnyRules: boolean;
   #finalHeight: Height = -1;
+  /** The id of the newest block, once its network and rules are checked. */
+  #checkedBlock: string | null = null;
   #askedAt = 0;
 
   /** Unless it follows, it gives up on nodes that have never answered: their address may be wrong. */
@@ -61,16 +67,17 @@ export class Follower {
     const patiently = { retryTimeoutMs, signal, ...(onRetry && { onRetry }) };
     const first = follow ? patiently : { signal };
     const genesisId = options.genesisId ?? unwrap(await rpc.call('chain_getStatus', {}, first)).genesisId;
-    const follower = new Follower(rpc, genesisId, follow, patiently);
+    const follower = new Follower(options, genesisId, patiently);
     await follower.refresh(first);
     return follower;
   }
 
-  private constructor(rpc: Rpc, genesisId: string, follows: boolean, callOptions: Follower['callOptions']) {
+  private constructor(options: FollowerOptions, genesisId: string, callOptions: Follower['callOptions']) {
     this.genesisId = genesisId;
-    this.follows = follows;
+    this.follows = options.follow;
     this.callOptions = callOptions;
-    this.#rpc = rpc;
+    this.#rpc = options.rpc;
+    this.#acceptsAnyRules = options.acceptsAnyRules ?? false;
   }
 
   /** The last final block that is known. */
@@ -78,22 +85,32 @@ export class Follower {
     return this.#finalHeight;
   }
 
-  /**
-   * Returns the newest final block. Throws OTHER_NETWORK, or RULES_TOO_NEW: later rules may move tokens unseen.
-   */
-  async refresh(options: CallOptions = this.callOptions): Promise<FullBlock['header']> {
-    const status = unwrap(await this.#rpc.call('chain_getStatus', {}, options));
-    if (status.genesisId !== this.genesisId)
-      throw new FaultError({
-        ...otherNetworkFault('the node that answers', this.genesisId, status.genesisId),
-        hint: 'give nodes of that network in --rpc',
-      });
-    unwrap(checkRulesKnown(status.rulesVersion, RULES_VERSION_MAX));
+  /** Returns the newest final block. Throws OTHER_NETWORK, or RULES_TOO_NEW: later rules may move tokens unseen. */
+  async refresh(options: CallOptions = this.callOptions): Promise<BlockHeader> {
     // A node that is behind or cut off tells its status, but not its newest block.
-    const { header } = unwrap(await this.#rpc.call('chain_getBlock', {}, options));
+    const { id, header } = unwrap(await this.#rpc.call('chain_getBlock', {}, options));
+    if (id !== this.#checkedBlock) await this.#checkNetwork(options);
+    this.#checkedBlock = id;
     this.#finalHeight = Math.max(this.#finalHeight, header.height);
     this.#askedAt = performance.now();
     return header;
+  }
+
+  async #checkNetwork(options: CallOptions): Promise<void> {
+    const { genesisId, rulesVersion } = unwrap(await this.#rpc.call('chain_getStatus', {}, options));
+    if (genesisId !== this.genesisId)
+      throw new FaultError({
+        ...otherNetworkFault('the node that answers', this.genesisId, genesisId),
+        hint: 'give nodes of that network in --rpc',
+      });
+    if (!this.#acceptsAnyRules) unwrap(checkRulesKnown(rulesVersion, RULES_VERSION_MAX));
+  }
+
+  /** For a reader that asks the node what is new. Resolves when a later block is final, or after some seconds. */
+  async waitForBlock(): Promise<void> {
+    const params = { height: this.#finalHeight + 1, timeoutMs: LONG_POLL_MS };
+    const block = await this.#rpc.call('chain_getBlock', params, { ...this.callOptions, longPollMs: LONG_POLL_MS });
+    if (!block.ok && !['NOT_FOUND', 'PRUNED'].includes(block.error.code)) unwrap(block);
   }
 
   /**

@@ -1,14 +1,11 @@
 /** `quorate export sql`. */
 import type { Command } from 'commander';
 import { contextOf } from '../../cli/context.ts';
-import type { ModuleCli } from '../../cli/module-cli.ts';
 import { paragraph } from '../../cli/output/help.ts';
 import type { RunOptions } from './run.ts';
 
-function register(program: Command): void {
-  program
-    .command('export')
-    .description('copy the ledger into a database')
+export function addSqlCommand(parent: Command): void {
+  parent
     .command('sql')
     .description('copy the ledger into SQLite or PostgreSQL, or continue an earlier copy')
     .requiredOption('--to <database>', 'sqlite:FILE, or postgres://USER@HOST:PORT/DATABASE')
@@ -25,8 +22,3 @@ function register(program: Command): void {
       await runExport(options, contextOf(command));
     });
 }
-
-export const exportCli: ModuleCli = {
-  name: 'export',
-  commands: [{ word: 'export', after: 'block', load: async () => register }],
-};

@@ -34,3 +34,15 @@ export async function condaPrograms(...packages: readonly string[]): Promise<str
   const script = `rm -rf env; micromamba create -y -q -p "$PWD/env" -c conda-forge ${packages.join(' ')}`;
   return join(await installed(`conda-${packages.join('-').replaceAll('=', '-')}`, script), 'env', 'bin');
 }
+
+/** Returns a directory with the jars of these `group:artifact:version`, and of what they need, in `lib`. Needs Maven. */
+export function mavenJars(name: string, artifacts: readonly string[]): Promise<string> {
+  const coordinates = (artifact: string) =>
+    artifact.replace(/(.+):(.+):(.+)/, '<groupId>$1</groupId><artifactId>$2</artifactId><version>$3</version>');
+  const dependencies = artifacts.map(artifact => `<dependency>${coordinates(artifact)}</dependency>`).join('');
+  const project = `<modelVersion>4.0.0</modelVersion>${coordinates('t:t:1')}<dependencies>${dependencies}</dependencies>`;
+  return installed(
+    name,
+    `echo '<project>${project}</project>' > pom.xml; mvn -q -B dependency:copy-dependencies -DoutputDirectory=lib`,
+  );
+}

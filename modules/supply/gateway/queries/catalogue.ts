@@ -62,7 +62,7 @@ export function createCatalogue(store: Store, ledger: Ledger, stopped: AbortSign
   }
 
   async function catchUp(): Promise<true> {
-    for (const until = await ledger.horizon(); readUntil() < until; await reading)
+    for (const { horizon: until } = await ledger.newest(); readUntil() < until; await reading)
       reading ??= read(until).finally(() => {
         reading = null;
       });

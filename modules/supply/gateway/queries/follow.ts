@@ -1,18 +1,24 @@
 /** Reads events in the order in which they were recorded. Each block has a record time of its own. */
-import type { Rpc } from '../../../../client/rpc/rpc.ts';
+import { Follower } from '../../../../cli/module-server.ts';
+import { RETRY_TIMEOUT_MS, type Rpc } from '../../../../client/rpc/rpc.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
-import { unwrap } from '../../../../ledger/types/errors.ts';
-import type { Height, Millis } from '../../../../ledger/types/ids.ts';
+import { FaultError } from '../../../../ledger/types/errors.ts';
+import type { Millis } from '../../../../ledger/types/ids.ts';
 import type { JsonObject } from '../../../../ledger/types/json.ts';
 import type { EventsPage, Repository } from './repository.ts';
 
 export interface Ledger {
-  /** The record time before which all events are final. */
-  horizon(): Promise<Millis>;
+  newest(): Promise<Newest>;
   /** Resolves when the horizon is past `time`, or after some seconds. All callers share one request to a node. */
   waitPast(time: Millis): Promise<void>;
   /** The events of a query that were recorded in a period, oldest first. There is at least one batch, maybe empty. */
   batches(query: StandingQuery, from: Millis, until: Millis, signal: AbortSignal): AsyncIterable<Batch>;
+}
+
+export interface Newest {
+  readonly genesisId: string;
+  /** The record time before which all events are final. */
+  readonly horizon: Millis;
 }
 
 export interface StandingQuery {
@@ -26,7 +32,6 @@ export interface Batch extends EventsPage {
   readonly resumeAt: Millis;
 }
 
-const LONG_POLL_MS = 10_000;
 /** Lets blocks gather: each look costs every subscription a query. */
 const LOOK_PAUSE_MS = 200;
 
@@ -35,24 +40,39 @@ const timeText = (time: Millis): string => new Date(time).toISOString();
 export const recordTimeOf = (event: JsonObject): Millis => Date.parse(event.get('recordTime') as string);
 
 export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSignal): Ledger {
-  let known: { readonly height: Height; readonly horizon: Millis } = { height: -1, horizon: 0 };
+  let opened: Promise<Follower> | null = null;
+  let horizon: Millis = 0;
   let waiting: Promise<void> | null = null;
 
-  async function horizon(): Promise<Millis> {
-    const { header } = unwrap(await rpc.call('chain_getBlock', {}, { signal: stopped }));
-    repository.require(header.height);
-    if (header.height > known.height) known = { height: header.height, horizon: Date.parse(header.time) + 1 };
-    return known.horizon;
+  /** The gateway starts while nodes are down, and goes on with a network that was created again. */
+  function open(): Promise<Follower> {
+    const options = { rpc, follow: true, signal: stopped, retryTimeoutMs: RETRY_TIMEOUT_MS };
+    opened ??= Follower.open({ ...options, acceptsAnyRules: true }).catch(error => {
+      opened = null;
+      throw error;
+    });
+    return opened;
+  }
+
+  async function newest(): Promise<Newest> {
+    const follower = await open();
+    try {
+      const { height, time } = await follower.refresh();
+      repository.require(height);
+      horizon = Math.max(horizon, Date.parse(time) + 1);
+      return { genesisId: follower.genesisId, horizon };
+    } catch (error) {
+      if (error instanceof FaultError && error.code === 'OTHER_NETWORK') [opened, horizon] = [null, 0];
+      throw error;
+    }
   }
 
   async function waitForBlock(): Promise<void> {
-    const block = await rpc.call(
-      'chain_getBlock',
-      { height: known.height + 1, timeoutMs: LONG_POLL_MS },
-      { signal: stopped },
-    );
-    if (!block.ok && !['NOT_FOUND', 'PRUNED'].includes(block.error.code)) unwrap(block);
+    // Without a horizon, the newest block is news too.
+    if (horizon > 0) await (await open()).waitForBlock();
     await pause(LOOK_PAUSE_MS, stopped);
+    // Once for all who wait, or each would have the follower check the network.
+    await newest();
   }
 
   async function* batches(
@@ -93,10 +113,10 @@ export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSig
   }
 
   return {
-    horizon,
+    newest,
     batches,
     async waitPast(time) {
-      if (known.horizon > time) return;
+      if (horizon > time) return;
       waiting ??= waitForBlock().finally(() => {
         waiting = null;
       });

@@ -2,7 +2,8 @@
  * Serves one subscription. The ledger is its queue: a subscription is only a record time, which advances when the
  * subscriber has taken all events before it. So each event arrives at least once, and in the order of the ledger.
  */
-import { backoffMs, pause } from '../../../../client/rpc/timer.ts';
+import { NotTaken, persist } from '../../../../cli/module-server.ts';
+import { pause } from '../../../../client/rpc/timer.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import { Refusal } from '../http/answer.ts';
@@ -11,9 +12,10 @@ import { type Batch, type Ledger, recordTimeOf, type StandingQuery } from '../qu
 import { type NamedQuery, paramsOf } from '../queries/named-query.ts';
 import { resultsOf } from '../queries/results.ts';
 import { type Controls, nextRun } from './controls.ts';
-import { TooLarge } from './webhook.ts';
 
 export interface Progress {
+  /** Of the network whose record time it is. A stored subscription without one takes the first that answers. */
+  readonly genesisId?: string | undefined;
   /** Events from this record time on are still to be delivered. */
   readonly minRecordTime: Millis;
   /** When the schedule has its next run; null without one. It stays until that run is complete. */
@@ -30,7 +32,7 @@ export interface Subscription extends Controls, Progress {
 
 export interface DeliveryPorts {
   readonly ledger: Ledger;
-  /** Resolves when the subscriber has the text. Rejects with {@link TooLarge} if it asks for smaller batches. */
+  /** Resolves when the subscriber has the text. A {@link NotTaken} with status 413 asks for smaller batches. */
   send(text: string): Promise<void>;
   onProgress(progress: Progress): void;
   /** Called with the reason before each new attempt, and with null after a success. */
@@ -39,8 +41,7 @@ export interface DeliveryPorts {
 }
 
 const EVENTS_PER_REQUEST = 100;
-const RETRY_MS_MIN = 500;
-const RETRY_MS_MAX = 60_000;
+const CONTENT_TOO_LARGE = 413;
 /** The clock may be corrected during a long wait. */
 const WAIT_MS_MAX = 60_000;
 
@@ -52,6 +53,13 @@ const lostEvents = (from: Millis, { recordedSince }: Batch): Refusal =>
     'the node has dropped their blocks: query a node that keeps them',
   );
 
+/** Going on would pass over the events that its own network records meanwhile. */
+const otherNetwork = (expectedId: string, genesisId: string): Error =>
+  new Error(
+    `OTHER_NETWORK: the subscription is of the network with the genesis ${expectedId}, not ${genesisId}; ` +
+      'start the gateway with nodes of that network, or subscribe again',
+  );
+
 /** The record time with which the subscriber wants to begin; null if it has named none. */
 export const startOf = ({ initialRecordTime }: Controls): Millis | null =>
   initialRecordTime === null ? null : Math.max(0, Date.parse(initialRecordTime));
@@ -60,10 +68,10 @@ class Delivery {
   readonly #subscription: Subscription;
   readonly #ports: DeliveryPorts;
   readonly #query: StandingQuery;
+  #genesisId: string | undefined;
   #minRecordTime: Millis;
   #dueAt: Millis | null;
   #lastNotifiedAt: Millis | null;
-  #failures = 0;
   /** The length of the shortest text with several events that was too large for the subscriber. */
   #refusedLength = Number.POSITIVE_INFINITY;
 
@@ -75,6 +83,7 @@ class Delivery {
     this.#subscription = subscription;
     this.#ports = ports;
     this.#query = { params, extensions: subscription.query.extensions };
+    this.#genesisId = subscription.genesisId;
     this.#minRecordTime = subscription.minRecordTime;
     this.#dueAt = subscription.dueAt;
     this.#lastNotifiedAt = subscription.lastNotifiedAt;
@@ -98,7 +107,7 @@ class Delivery {
     try {
       await this.#ports.send(text);
     } catch (error) {
-      if (!(error instanceof TooLarge)) throw error;
+      if (!(error instanceof NotTaken) || error.status !== CONTENT_TOO_LARGE) throw error;
       if (!isDivisible)
         throw new Error(`${error.message}; let it take ${Buffer.byteLength(text)} bytes, which cannot be divided`);
       this.#refusedLength = text.length;
@@ -120,22 +129,21 @@ class Delivery {
   #advance(): void {
     const { onProgress, onError, signal } = this.#ports;
     signal.throwIfAborted();
-    onProgress({ minRecordTime: this.#minRecordTime, dueAt: this.#dueAt, lastNotifiedAt: this.#lastNotifiedAt });
-    this.#failures = 0;
+    onProgress({
+      genesisId: this.#genesisId,
+      minRecordTime: this.#minRecordTime,
+      dueAt: this.#dueAt,
+      lastNotifiedAt: this.#lastNotifiedAt,
+    });
     onError(null);
   }
 
   /** The same text is sent until it is taken, so that a failure repeats nothing else. */
-  async #persist<T>(attempt: () => Promise<T>): Promise<T> {
+  #persist<T>(attempt: () => Promise<T>): Promise<T> {
     const { onError, signal } = this.#ports;
-    for (;;)
-      try {
-        return await attempt();
-      } catch (error) {
-        signal.throwIfAborted();
-        onError(error instanceof Refusal ? `${error.message}; ${error.problem.detail}` : (error as Error).message);
-        await pause(backoffMs(this.#failures++, RETRY_MS_MIN, RETRY_MS_MAX), signal);
-      }
+    return persist(attempt, signal, ({ error }) =>
+      onError(error instanceof Refusal ? `${error.message}; ${error.problem.detail}` : error.message),
+    );
   }
 
   async #run(): Promise<void> {
@@ -143,7 +151,9 @@ class Delivery {
     const { schedule, reportIfEmpty } = this.#subscription;
     if (this.#dueAt === null) await ledger.waitPast(this.#minRecordTime);
     else while (Date.now() < this.#dueAt) await pause(Math.min(this.#dueAt - Date.now(), WAIT_MS_MAX), signal);
-    const until = await ledger.horizon();
+    const { genesisId, horizon: until } = await ledger.newest();
+    this.#genesisId ??= genesisId;
+    if (genesisId !== this.#genesisId) throw otherNetwork(this.#genesisId, genesisId);
     if (this.#dueAt === null && until <= this.#minRecordTime) return this.#advance();
     // Who asks for events since long ago wants all that there are. Only a position that was reached can be lost.
     let mayHaveGap = this.#minRecordTime !== startOf(this.#subscription);

@@ -13,7 +13,7 @@ import type { Table } from '../store.ts';
 import type { AllowedHosts } from './allowed-hosts.ts';
 import { badControls, type Controls, nextRun } from './controls.ts';
 import { type DeliveryPorts, deliver, type Progress, type Subscription, startOf } from './delivery.ts';
-import { checkTarget, postWebhook, type Target } from './webhook.ts';
+import { checkTarget, notifyTarget, type Target } from './webhook.ts';
 
 export interface Webhook extends Subscription, Target {}
 
@@ -95,11 +95,12 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
     function onProgress(progress: Progress): void {
       entry.webhook = { ...webhook, ...progress };
       const hasDelivered = progress.lastNotifiedAt !== saved.lastNotifiedAt || progress.dueAt !== saved.dueAt;
-      if (!hasDelivered && progress.minRecordTime - saved.minRecordTime < UNSAVED_MS_MAX) return;
+      const isRecent = progress.minRecordTime - saved.minRecordTime < UNSAVED_MS_MAX;
+      if (!hasDelivered && isRecent && progress.genesisId === saved.genesisId) return;
       webhooks.set([webhook.subscriptionID, entry.webhook]);
       saved = progress;
     }
-    void serve(webhook, entry, { signal, onProgress, send: text => postWebhook(allowedHosts, webhook, text, signal) });
+    void serve(webhook, entry, { signal, onProgress, send: text => notifyTarget(allowedHosts, webhook, text, signal) });
   }
 
   function end(subscriptionID: string): void {
@@ -114,7 +115,9 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
       const limit = ['eventCountLimit', 'maxEventCount'].find(name => name in query.query);
       if (limit !== undefined)
         throw badControls(`a subscription gets all events, and cannot have ${limit}`, 'create a query without it');
-      const minRecordTime = startOf(controls) ?? (await ledger.horizon());
+      const start = startOf(controls);
+      const { genesisId, horizon: minRecordTime } =
+        start === null ? await ledger.newest() : { genesisId: undefined, horizon: start };
       const createdAt = Date.now();
       const dueAt = controls.schedule && nextRun(controls.schedule, createdAt);
       return {
@@ -123,6 +126,7 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
         query,
         epcFormat,
         createdAt,
+        genesisId,
         minRecordTime,
         dueAt,
         lastNotifiedAt: null,

@@ -20,8 +20,8 @@ import { createFundedNetwork, TOKEN } from '../../../support/funded-network.ts';
 import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
+import { startExporter } from '../../follower/e2e/exporter.ts';
 import { contentOf, ledgerBalances, newPostgres, newSqlite, rowsOf, type TestDatabase } from './databases.ts';
-import { startExporter } from './exporter.ts';
 import { CAPTURED, INJECTION, type Ledger, putting, QUOTED_KEY, startLedger, writeHistory } from './history.ts';
 
 const scratch = temporaryDirectory();

@@ -5,8 +5,8 @@ import { runCommand } from '../../../e2e/command-line.ts';
 import { startLoad } from '../../../e2e/load.ts';
 import { finalHeight, kill, start, startTestNetwork, waitForSameHead } from '../../../e2e/network.ts';
 import { hasPostgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
+import { startExporter } from '../../follower/e2e/exporter.ts';
 import { contentOf, ledgerBalances, newPostgres, newSqlite } from './databases.ts';
-import { startExporter } from './exporter.ts';
 
 const ROUNDS = 5;
 

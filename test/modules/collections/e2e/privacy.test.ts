@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
@@ -16,9 +16,11 @@ import { unseal } from '../../../../node/backup/sealing.ts';
 import { loadKey } from '../../../../node/home/keys.ts';
 import { runCommand } from '../../../e2e/command-line.ts';
 import { callNode, kill, start, stopAll, type TestNode } from '../../../e2e/network.ts';
+import { startReceiver } from '../../../gateways/webhook/e2e/receiver.ts';
 import { newKey } from '../../../support/funded-network.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
+import { runCli } from '../../../unit/cli/run.ts';
 import { filesWith, startCollection } from './network.ts';
 
 type Four = [TestNode, TestNode, TestNode, TestNode];
@@ -47,6 +49,16 @@ it('a value reaches only the members of its collection, and a purge leaves it in
   unwrap(await writer.put('scan', value));
   expect(value.equals(unwrap(await clientOf(1).get('scan')).versions[0]!.value)).toBe(true);
   expect(await textsOf(clientOf(1), 'juice')).toEqual([marker]);
+
+  // Exports read from a node that has the value, and get its anchor.
+  const [receiver, exported] = [await startReceiver(), temporaryDirectory()];
+  const source = ['--rpc', node0.url, '--home', node0.home, '--json'];
+  const env = { QUORATE_WEBHOOK_SECRET: receiver.secret };
+  (await runCli(['export', 'webhook', '--url', receiver.url, '--state', exported, ...source], { env })).json();
+  (await runCli(['export', 'sql', '--to', `sqlite:${join(exported, 'ledger.db')}`, ...source])).json();
+  writeFileSync(join(exported, 'events.json'), JSON.stringify(receiver.events));
+  expect(filesWith(exported, 'collections.anchored')).toHaveLength(2);
+  expect([marker, 'juice'].flatMap(text => filesWith(exported, text))).toEqual([]);
 
   const nodesWith = (text: string) =>
     nodes.filter(({ home }) => filesWith(home, text).length > 0).map(({ name }) => name);

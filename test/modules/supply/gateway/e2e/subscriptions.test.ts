@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import WebSocket from 'ws';
+import { openStore } from '../../../../../modules/supply/gateway/store.ts';
 import { runCommand } from '../../../../e2e/command-line.ts';
 import { eventually } from '../../../../support/wait-until.ts';
 import { spawnCli } from '../../../../unit/cli/run.ts';
@@ -91,6 +92,29 @@ it('delivers each event to a webhook, signed and in order, although the receiver
   await eventually('the next event has arrived', () => taken.length > 0);
   expect(taken).toEqual([270]);
   expect((await scene.call('DELETE', '/queries/kill')).status).toBe(204);
+});
+
+it('takes up a stored webhook that names no network, and keeps one of another network waiting', async () => {
+  const { dest, host, received } = await receiver(() => 200);
+  await scene.start('--webhook-hosts', host);
+  const path = `${await queryFor('network')}/subscriptions`;
+  const { subscriptionID } = (await scene.call('POST', path, { dest, stream: true })).json;
+  async function restartWith(genesisId: string | undefined) {
+    await scene.kill();
+    const store = openStore(join(scene.network.directory, 'gateway', 'org0'));
+    const webhooks = store.table<object>('webhooks');
+    webhooks.set([subscriptionID, { ...webhooks.get(subscriptionID), genesisId }]);
+    store.close();
+    await scene.start('--webhook-hosts', host);
+  }
+  await restartWith('ab');
+  await scene.capture(tagged('network', [9_002]));
+  await eventually('it says why', async () => /^OTHER_NETWORK/.test((await scene.get(path)).json[0].lastError));
+  expect(received).toEqual([]);
+  await restartWith(undefined);
+  await eventually('the event has arrived', () => received.length > 0);
+  expect(serialsIn(received[0]!.json)).toEqual([9_002]);
+  await scene.call('DELETE', '/queries/network');
 });
 
 it('sends smaller batches after 413, and waits with an event that is too large by itself', async () => {

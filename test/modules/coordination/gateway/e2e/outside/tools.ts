@@ -1,5 +1,5 @@
 /** Installs other people's clients by name, once. Needs Go, Maven, Java and Python. */
-import { installed } from '../../../../../support/outside-programs.ts';
+import { installed, mavenJars } from '../../../../../support/outside-programs.ts';
 
 /** With `env/bin/python`, and the sources of kazoo. */
 export const python = () =>
@@ -11,20 +11,15 @@ export const python = () =>
     tar xzf kazoo-2.11.0.tar.gz --strip-components 1`,
   );
 
-const dependency = (group: string, name: string, version: string) =>
-  `<dependency><groupId>${group}</groupId><artifactId>${name}</artifactId><version>${version}</version></dependency>`;
-
 /** With the jars of ZooKeeper, of what its server needs, and of Curator in `lib`. */
 export const java = () =>
-  installed(
-    'zookeeper',
-    `echo '<project><modelVersion>4.0.0</modelVersion><groupId>t</groupId><artifactId>t</artifactId><version>1</version><dependencies>
-      ${dependency('org.apache.zookeeper', 'zookeeper', '3.9.3')}${dependency('commons-cli', 'commons-cli', '1.5.0')}
-      ${dependency('io.dropwizard.metrics', 'metrics-core', '4.1.12.1')}
-      ${dependency('org.xerial.snappy', 'snappy-java', '1.1.10.5')}
-      ${dependency('org.apache.curator', 'curator-recipes', '5.9.0')}</dependencies></project>' > pom.xml
-    mvn -q -B dependency:copy-dependencies -DoutputDirectory=lib`,
-  );
+  mavenJars('zookeeper', [
+    'org.apache.zookeeper:zookeeper:3.9.3',
+    'commons-cli:commons-cli:1.5.0',
+    'io.dropwizard.metrics:metrics-core:4.1.12.1',
+    'org.xerial.snappy:snappy-java:1.1.10.5',
+    'org.apache.curator:curator-recipes:5.9.0',
+  ]);
 
 /** With the program `etcd`. Those of conda-forge and Debian are older than the API that the gateway serves. */
 export const etcd = () =>

@@ -1,4 +1,4 @@
-/** Runs `quorate export sql --follow` as a process. */
+/** Runs an export with `--follow` as a process. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -6,12 +6,16 @@ import { expect, onTestFinished } from 'vitest';
 import { eventually } from '../../../support/wait-until.ts';
 import { PROGRAM } from '../../../unit/cli/run.ts';
 
-export function startExporter(args: readonly string[]) {
-  const child = spawn(process.execPath, [PROGRAM, ...args, '--follow', '--json']);
+export function startExporter(args: readonly string[], env: Record<string, string> = {}) {
+  const child = spawn(process.execPath, [PROGRAM, ...args, '--follow', '--json'], { env: { ...process.env, ...env } });
   const closed = once(child, 'close');
   const exporter = {
     height: -1,
     stderr: '',
+    /** The last line that it has printed. */
+    last: {} as Record<string, unknown>,
+    /** Resolves with the exit code. */
+    ended: closed.then(([code]) => code),
     /** Waits until it has committed this block. Fails if it ends. */
     reach: (height: number) =>
       eventually(`the export has block ${height}`, () => {
@@ -24,7 +28,8 @@ export function startExporter(args: readonly string[]) {
     },
   };
   createInterface(child.stdout).on('line', line => {
-    exporter.height = JSON.parse(line).height ?? exporter.height;
+    exporter.last = JSON.parse(line);
+    exporter.height = (exporter.last.height as number) ?? exporter.height;
   });
   child.stderr.on('data', text => {
     exporter.stderr += text;

@@ -1,0 +1,16 @@
+/** `quorate export`. */
+import type { Command } from 'commander';
+import type { ModuleCli } from '../cli/module-cli.ts';
+import { addSqlCommand } from './sql/command.ts';
+import { addWebhookCommand } from './webhook/command.ts';
+
+function register(program: Command): void {
+  const parent = program.command('export').description('copy the ledger into a database, or send its events elsewhere');
+  addSqlCommand(parent);
+  addWebhookCommand(parent);
+}
+
+export const exportCli: ModuleCli = {
+  name: 'export',
+  commands: [{ word: 'export', after: 'block', load: async () => register }],
+};

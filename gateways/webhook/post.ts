@@ -1,0 +1,95 @@
+/** Posts to the receiver of a webhook, and repeats that until it succeeds. */
+import { once } from 'node:events';
+import { type Agent, request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { finished } from 'node:stream/promises';
+import { backoffMs, createDeadline, pause, withTimeout } from '../../client/rpc/timer.ts';
+
+export interface Post {
+  readonly url: URL;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  readonly signal: AbortSignal;
+  /** Without one, each request has its own connection. */
+  readonly agent?: Agent;
+}
+
+/** The receiver has not answered with a status of success. */
+export class NotTaken extends Error {
+  /** Null without an answer. */
+  readonly status: number | null;
+  /** How long it has asked to be left alone. */
+  readonly retryAfterMs: number;
+
+  constructor({ host }: URL, reason: string, response?: IncomingMessage) {
+    super(`${host} did not take the events: ${reason}`);
+    this.status = response?.statusCode ?? null;
+    this.retryAfterMs = retryAfterMsOf(response?.headers['retry-after'] ?? '');
+  }
+}
+
+const ANSWER_MS = 30_000;
+/** The body of an answer is read only so that the connection can be used again. */
+const BODY_MS = 100;
+const RETRY_MS_MIN = 500;
+const RETRY_MS_MAX = 60_000;
+/** A mistake in the header must not stop deliveries for years. */
+const RETRY_AFTER_MS_MAX = 3_600_000;
+
+/** The header has seconds or a date. */
+function retryAfterMsOf(header: string): number {
+  const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now();
+  return ms > 0 ? Math.min(ms, RETRY_AFTER_MS_MAX) : 0;
+}
+
+/**
+ * Throws {@link NotTaken}. Follows no redirect, which could lead to any host. Does not use `fetch`, which would show the
+ * receiver the certificate that is meant for nodes.
+ */
+export async function postWebhook(post: Post): Promise<void> {
+  const { url, headers, body, signal, agent = false } = post;
+  const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, { method: 'POST', agent, headers });
+  const deadline = createDeadline(ANSWER_MS, signal);
+  let response: IncomingMessage;
+  try {
+    request.on('error', () => {}).end(body);
+    [response] = await once(request, 'response', { signal: deadline.signal });
+    if (agent) await withTimeout(finished(response.resume()), BODY_MS).catch(() => {});
+  } catch (error) {
+    signal.throwIfAborted();
+    const { message, code } = error as NodeJS.ErrnoException;
+    // A receiver may close an idle connection just when it is used again.
+    if (request.reusedSocket && code === 'ECONNRESET') return postWebhook(post);
+    throw new NotTaken(url, deadline.hasPassed() ? 'no answer in time' : message || String(code));
+  } finally {
+    deadline.release();
+    request.destroy();
+  }
+  const { statusCode = 0 } = response;
+  if (statusCode < 200 || statusCode > 299) throw new NotTaken(url, `status ${statusCode}`, response);
+}
+
+export interface Failure {
+  readonly error: Error;
+  /** Those that have failed, with this one. */
+  readonly attempts: number;
+  readonly retryInMs: number;
+}
+
+/** Repeats an attempt with backoff until it succeeds, `signal` is aborted, or `onFailure` throws. */
+export async function persist<T>(
+  attempt: () => Promise<T>,
+  signal: AbortSignal,
+  onFailure: (failure: Failure) => void | Promise<void>,
+): Promise<T> {
+  for (let attempts = 1; ; attempts++)
+    try {
+      return await attempt();
+    } catch (error) {
+      signal.throwIfAborted();
+      const askedMs = error instanceof NotTaken ? error.retryAfterMs : 0;
+      const retryInMs = Math.max(askedMs, backoffMs(attempts - 1, RETRY_MS_MIN, RETRY_MS_MAX));
+      await onFailure({ error: error as Error, attempts, retryInMs });
+      await pause(retryInMs, signal);
+    }
+}
