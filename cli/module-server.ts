@@ -2,14 +2,10 @@
 
 export { Follower } from '../gateways/follower/follower.ts';
 export { NotTaken, persist, postWebhook } from '../gateways/webhook/post.ts';
-export { openFilesLimit } from '../node/composition/preflight.ts';
 export { httpStatus } from '../node/errors.ts';
-export { bearerToken, challengeOf } from '../node/rpc/auth/bearer.ts';
-export { type Guard, openGuard } from '../node/rpc/auth/guard.ts';
+export { challengeOf } from '../node/rpc/auth/bearer.ts';
 export { type Scope, scopeFault } from '../node/rpc/auth/scopes.ts';
 export {
-  checkOrigin,
-  createPlainServer,
   createScheduler,
   discardBody,
   isPipelined,
@@ -19,5 +15,7 @@ export { readBody } from '../node/rpc/http/request-body.ts';
 export { isResponding } from '../node/rpc/http/response.ts';
 export { VERSION } from '../node/version.ts';
 export { type Listener, listen } from './auth/listener.ts';
+export { type Access, admit, checkHost, loadAuthSettings, openAccess } from './gateway/access.ts';
+export { createGatewayApp, listenAt, type RunningGateway } from './gateway/server.ts';
 export { createWarningLimit } from './output/warnings.ts';
 export { createPool, type Pool } from './postgres/pool.ts';

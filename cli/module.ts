@@ -3,7 +3,7 @@
  * begins with a {@link ModuleCli}. Every command loads this file, so what only servers need is in module-server.ts.
  */
 
-export { endpointText, isLoopback, loadConfig } from '../node/home/config.ts';
+export { isLoopback } from '../node/home/config.ts';
 export { stateFileOf } from '../node/home/imported-state.ts';
 export { replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
 export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';

@@ -4,31 +4,14 @@ import type * as v from 'valibot';
 import { assert } from '../ledger/types/assert.ts';
 import { MODULE_APIS } from '../modules/api.ts';
 import { MODULES } from '../modules/rules.ts';
+import { declarationsOf } from '../node/composition/declarations.ts';
 import { type Method, unwrapOptional } from '../node/rpc/method.ts';
-import { type MethodPorts, methods } from '../node/rpc/methods/methods.ts';
-import type { ModuleMethodPorts } from '../node/rpc/module-api.ts';
 import { structureOf } from '../node/rpc/openrpc/structure.ts';
 import { annotationsOf } from '../node/rpc/schemas.ts';
 import { topicsOf } from '../node/rpc/subscriptions/subscription.ts';
 
-/** Definitions only pass their ports on. This stands for any of them, and for whatever is taken from one. */
-const unused: unknown = new Proxy(() => {}, {
-  get: (_, name) => (name === 'ledgerModules' ? MODULES : unused),
-  apply: () => unused,
-});
-const PORTS = unused as MethodPorts & ModuleMethodPorts;
-
-export const METHODS = methods(PORTS, MODULE_APIS);
+export const { methods: METHODS, groups: METHOD_GROUPS } = declarationsOf(MODULES);
 export const TOPICS = topicsOf(MODULE_APIS);
-
-/** These methods as a node with all modules serves them. */
-const served = (some: readonly Method[]): Method[] => METHODS.filter(({ name }) => some.some(own => own.name === name));
-
-/** The methods of the node itself, then those of each module. */
-export const METHOD_GROUPS: readonly { readonly name: string; readonly methods: readonly Method[] }[] = [
-  { name: 'node', methods: served(methods(PORTS, [])) },
-  ...MODULE_APIS.map(module => ({ name: module.name, methods: served(module.methods?.(PORTS) ?? []) })),
-];
 
 export interface Field {
   readonly name: string;

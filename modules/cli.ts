@@ -2,6 +2,7 @@
 
 import type { ModuleCli } from '../cli/module-cli.ts';
 import { exportCli } from '../gateways/export.ts';
+import { httpGatewayCli } from '../gateways/http/command.ts';
 import { collectionsCli } from './collections/cli/module.ts';
 import { commitCli } from './commit/cli/module.ts';
 import { coordinationCli } from './coordination/cli/module.ts';
@@ -32,5 +33,6 @@ export const MODULE_CLIS: readonly ModuleCli[] = [
   collectionsCli,
   coordinationCli,
   gatewayCli,
+  httpGatewayCli,
   commitCli,
 ];

@@ -139,6 +139,11 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /^(node:\w+|commander|pg)$/,
   },
   {
+    files: start('gateways/http/'),
+    own: start('gateways/(http|follower)/', '(cli|node)/', 'explorer/html.ts', 'modules/(rules.ts|evm/cli/)', LIBRARY),
+    packages: /^(node:\w+|commander|fastify|prom-client|valibot)$/,
+  },
+  {
     files: start('cli/', 'modules/(\\w+/)?(cli|gateway|capture)'),
     own: start('(cli|gateways|node)/', 'modules/(\\w+/)?(abi|cli|gateway|capture)', 'modules/rules.ts', LIBRARY),
     packages: /./,
@@ -155,8 +160,11 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^crc-32\//, file: /^node\/storage\/level\/integrity\/encoding\.ts$/ },
   { library: /^sodium-native$/, file: /^ledger\/crypto\/sodium\.ts$/ },
   { library: /^pino$/, file: /^node\/log\/log\.ts$/ },
-  { library: /^prom-client$/, file: /^node\/monitoring\/metrics\.ts$/ },
-  { library: /^(fastify|@fastify\/.+)$/, file: /^(node\/(rpc|scheduling)|modules\/\w+\/(api|gateway))\// },
+  { library: /^prom-client$/, file: /^(node\/monitoring|gateways\/http\/server)\/metrics\.ts$/ },
+  {
+    library: /^(fastify|@fastify\/.+)$/,
+    file: /^(node\/(rpc|scheduling)|modules\/\w+\/(api|gateway)|cli\/gateway|gateways\/http\/server)\//,
+  },
   { library: /^jose(\/.+)?$/, file: /^node\/rpc\/auth\// },
   { library: /^undici$/, file: /^cli\/auth\/undici\.ts$/ },
   { library: /^tar-stream$/, file: /^node\/backup\/archive\.ts$/ },
@@ -306,8 +314,11 @@ describe('imports', () => {
   it('allows the command line to import only the public entry points of the node', () => {
     const entries =
       /^node\/(node|errors|(rpc\/auth|backup)\/[\w-]+|audit\/(store-verification|succession)|home\/(directory|owner|resources|home|keys|config|change-config|replace-file|imported-state)|composition\/(preflight|standby-home)|engines|version|network\/multiaddr|signer\/server|rpc\/http\/[\w-]+)\.ts$/;
+    // The HTTP gateway describes the API with the node's own declarations.
+    const declarations = /^node\/(json|composition\/declarations|rpc\/(method|schemas|openrpc\/[\w-]+))\.ts$/;
     for (const path of product.filter(each => /^(cli|gateways)\//.test(each))) {
       for (const specifier of importsOf(path).filter(each => each.startsWith('node/'))) {
+        if (path.startsWith('gateways/http/') && declarations.test(specifier)) continue;
         expect(specifier, path).toMatch(entries);
       }
     }

@@ -9,7 +9,7 @@ import { prepareChange } from '../../node/home/change-config.ts';
 import { loadConfig } from '../../node/home/config.ts';
 import { createKey } from '../../node/home/keys.ts';
 import { replaceFile } from '../../node/home/replace-file.ts';
-import { SCOPES, type Scope } from '../../node/rpc/auth/scopes.ts';
+import { isKindScope, SCOPES, type Scope } from '../../node/rpc/auth/scopes.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { parseDisplayName, parseDuration } from '../input/parse.ts';
@@ -20,6 +20,8 @@ import { quoted } from '../output/shell.ts';
 
 /** Loaded only by these commands, so that the others start without the library for tokens. */
 const localTokens = () => import('../../node/rpc/auth/local-tokens.ts');
+
+const SCOPE_FORMS = `${SCOPES.join(', ')}, or for the HTTP gateway submit:KIND`;
 
 interface TokenOptions {
   readonly scope: readonly Scope[];
@@ -51,7 +53,7 @@ export function registerAuth(program: Command): void {
   auth
     .command('token')
     .description('print a new token for the node of --home')
-    .requiredOption('--scope <scopes>', `what it allows, comma-separated: ${SCOPES.join(', ')}`, parseScopes)
+    .requiredOption('--scope <scopes>', `what it allows, comma-separated: ${SCOPE_FORMS}`, parseScopes)
     .requiredOption('--ttl <duration>', 'how long it is valid, such as 12h or 30d', parseDuration)
     .option('--name <text>', 'who or what it is for, as auth list shows it', parseDisplayName, 'unnamed')
     .addHelpText('after', paragraph('The token is not stored. Commands that send transactions need read,submit.'))
@@ -71,10 +73,14 @@ export function registerAuth(program: Command): void {
 }
 
 function parseScopes(text: string, earlier: readonly Scope[] = []): readonly Scope[] {
-  const named = text.toLowerCase().match(/[^\s,]+/g) ?? [''];
-  const unknown = named.find(name => !SCOPES.includes(name as Scope));
-  if (unknown !== undefined) throw usageError(`${JSON.stringify(unknown)} is no scope`, `use ${SCOPES.join(', ')}`);
-  return SCOPES.filter(scope => named.includes(scope) || earlier.includes(scope));
+  const named = [...earlier, ...(text.match(/[^\s,]+/g) ?? [''])];
+  const kinds = new Set(named.filter(isKindScope));
+  const words = named.filter(name => !isKindScope(name)).map(name => name.toLowerCase());
+  const unknown = words.find(word => !SCOPES.some(scope => scope === word));
+  if (unknown !== undefined) throw usageError(`${JSON.stringify(unknown)} is no scope`, `use ${SCOPE_FORMS}`);
+  if (kinds.size > 0 && words.includes('submit'))
+    throw usageError('the scope submit allows every kind of operation', 'leave it out to limit the token');
+  return [...SCOPES.filter(scope => words.includes(scope)), ...kinds];
 }
 
 const configPath = (home: string): string => join(home, 'config.toml');

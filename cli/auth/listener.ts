@@ -1,12 +1,13 @@
 /** The port of a command that serves other programs. It has the TLS of a node, from options instead of settings. */
 import { once } from 'node:events';
-import { type AddressInfo, createServer, isIP, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import { endpointText } from '../../node/home/config.ts';
 import { certificateErrorOf, certificateFault, openTls, type Tls } from '../../node/rpc/auth/tls.ts';
 import type { Watching } from '../../node/rpc/auth/watch.ts';
 import { faultOf, usageError } from '../fault.ts';
+import { checkHost } from '../gateway/access.ts';
 import type { ListenOptions } from './listen-options.ts';
 
 const CONNECTIONS_MAX = 4_096;
@@ -33,7 +34,7 @@ async function tlsOf({ certFile, keyFile, trustedCaFile }: ListenOptions, watchi
 /** `onFault` learns of files that cannot be used any more, and of clients that are refused for their certificate. */
 export async function listen(options: ListenOptions, onFault: (fault: Fault) => void): Promise<Listener> {
   const { host, port, trustedCaFile } = options;
-  if (isIP(host) === 0) throw usageError(`--host ${host} is no IP address`, 'write it like 127.0.0.1, 0.0.0.0 or ::1');
+  checkHost(host);
   const closing = new AbortController();
   const tls = await tlsOf(options, { signal: closing.signal, onFault: error => onFault(faultOf(error)) });
   let accept = (socket: Socket): void => void socket.destroy();

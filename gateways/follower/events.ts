@@ -43,6 +43,9 @@ export function cursorAfterEvent(id: string): Cursor | null {
   return lastBlock === undefined ? null : { height: Number(height), index: Number(index) + 1, lastBlock };
 }
 
+/** Stands for the end of the block before a cursor of `cursorAfter`. No event has it, but reading can go on after it. */
+export const idAfterBlock = ({ height, lastBlock }: Cursor): string => `${height - 1}:999999999:${lastBlock}`;
+
 /** The events of a block that match, without those before the cursor. */
 function eventsIn(block: FinalBlock, genesisId: string, filter: EventFilter, from: Cursor): CloudEvent[] {
   const { height, time } = block.header;

@@ -354,7 +354,7 @@ export function ascending<T>(item: Codec<T>, max: number, compare: (a: T, b: T) 
       const items = plain.read(reader);
       return sorted(items) ? items : reader.fail('items are not in ascending order');
     },
-    shape: { type: 'set', item: shapeOf(item), max },
+    shape: { type: 'set', item: shapeOf(item), max, compare },
   };
 }
 

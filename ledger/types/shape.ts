@@ -22,10 +22,10 @@ type Encoding =
   | { readonly type: 'bool' | 'address' | 'publicKey' }
   | { readonly type: 'uint'; readonly max: number }
   | { readonly type: 'bigUint' | 'bytes' | 'text'; readonly bytesMax: number }
-  /** `hex` is text in memory. */
-  | { readonly type: 'fixed' | 'hex'; readonly length: number }
-  /** A `set` is a list in ascending order. */
-  | { readonly type: 'list' | 'set'; readonly item: Shape; readonly max: number }
+  /** `hex` is text in memory. So is `fixed` with `isPrefixedHex`, which begins with 0x. */
+  | { readonly type: 'fixed' | 'hex'; readonly length: number; readonly isPrefixedHex?: true }
+  /** A `set` is a list in the ascending order of `compare`. */
+  | { readonly type: 'list' | 'set'; readonly item: Shape; readonly max: number; compare?(a: never, b: never): number }
   | { readonly type: 'option'; readonly item: Shape }
   | { readonly type: 'struct'; readonly fields: Readonly<Record<string, Shape>> }
   | { readonly type: 'union'; readonly variants: Readonly<Record<string, Variant>> }

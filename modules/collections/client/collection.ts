@@ -30,6 +30,7 @@ import {
   type Version,
 } from '../rules/version.ts';
 import { asResult, createListings, type Listings, type ReadOptions } from './listings.ts';
+import { completeNamed, findNamed, namedSession } from './once.ts';
 import { makeProof } from './proof.ts';
 import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
 import { signVersion } from './signing.ts';
@@ -63,6 +64,11 @@ export interface WriteOptions {
   /** Of a read. Without it, the write reads the key first, and fails with CONFLICT if that has several versions. */
   readonly context?: string | undefined;
   readonly writeQuorum?: Quorum | undefined;
+  /**
+   * Names the write. If this account has made one of the key's latest 1,000 versions under that name, that one is
+   * returned, or NAME_TAKEN if it differs.
+   */
+  readonly once?: string | undefined;
 }
 
 export interface PutOptions extends WriteOptions {
@@ -122,6 +128,7 @@ interface Change {
   readonly kind: Kind;
   readonly body: Bytes;
   readonly ttlMs?: number | 'purge' | undefined;
+  readonly once?: string | undefined;
 }
 
 interface Signed {
@@ -135,7 +142,7 @@ const notAKey = () => badValue('that is not a key', `use ${KEY_FORM}`);
 /** `urls` may have nodes outside the collection: they are sent no key and no value. */
 export function collectionClient(name: string, signer: Signer, options: RpcOptions): CollectionClient {
   const withNode = replicaNodes(name, signer, options);
-  const session = randomBytes(SESSION_BYTES);
+  const ownSession = randomBytes(SESSION_BYTES);
   const publicKey = publicKeyFor(signer.key);
   const listings = createListings(name, withNode);
   let lastTime = 0;
@@ -143,10 +150,11 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
   async function sign(
     node: ReplicaNode,
     { dots: context, erasedUntil }: Seen,
-    { key, kind, body, ttlMs }: Change,
+    { key, kind, body, ttlMs, once }: Change,
   ): Promise<Signed> {
     lastTime = 1 + Math.max(node.now(), lastTime, erasedUntil, ...context.map(dot => dot.time));
     const erasesAt = ttlMs === 'purge' ? 0 : ttlMs === undefined ? null : lastTime + Math.ceil(ttlMs);
+    const session = once === undefined ? ownSession : namedSession(once, ownSession);
     const own = { collection: name, key, kind, author: signer.address, session, time: lastTime };
     const header: Header = { ...own, context, erasesAt, size: body.length, digest: sha256Hex(body) };
     return { version: await signVersion(node.chainId, header, signer.key, publicKey), body };
@@ -176,17 +184,26 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
   async function write(key: string, kind: Kind, body: Bytes, given: PutOptions): Answer<Written> {
     const [composed] = spellingsOf(key);
     if (composed === undefined) return notAKey();
+    const { once, ttlMs, writeQuorum } = given;
+    const found =
+      once === undefined ? null : await findNamed(listings.history(key), signer.address, once).then(ok, asResult);
+    if (found?.ok === false) return found;
+    const earlier = found?.value;
+    if (earlier) {
+      const held = await withNode(node => completeNamed(node, earlier, { kind, body, ttlMs }, writeQuorum?.toString()));
+      return held.ok ? ok({ id: earlier.id, members: held.value }) : held;
+    }
     return send(async node => {
       const seen = await replacedBy(node, name, key, kind, given);
       if (!seen.ok) return seen;
       const [first = composed, ...others] = seen.value.spellings;
       return ok(
         await Promise.all([
-          sign(node, seen.value, { key: first, kind, body, ttlMs: given.ttlMs }),
+          sign(node, seen.value, { key: first, kind, body, ttlMs, once }),
           ...others.map(other => sign(node, seen.value, { key: other, kind: 'deletion', body: EMPTY })),
         ]),
       );
-    }, given.writeQuorum);
+    }, writeQuorum);
   }
 
   /** Also finds a spelling that is composed in part, such as a typed folder with the name of a file. */

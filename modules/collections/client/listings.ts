@@ -22,6 +22,11 @@ export interface ReadOptions {
   readonly readQuorum?: Quorum | undefined;
 }
 
+interface ListOptions extends ReadOptions {
+  /** Continues an earlier listing after this key. */
+  readonly after?: string | undefined;
+}
+
 export interface WatchOptions {
   readonly signal?: AbortSignal;
   /** Called once the node watches. */
@@ -33,7 +38,7 @@ export interface WatchOptions {
 /** The iterations throw a `FaultError`. */
 export interface Listings {
   /** The keys that have a value, in order. */
-  keys(prefix?: string, options?: ReadOptions): AsyncIterable<ListedKey>;
+  keys(prefix?: string, options?: ListOptions): AsyncIterable<ListedKey>;
   /** Newest first. */
   history(key: string, options?: ReadOptions): AsyncIterable<VersionInfo>;
   /** The versions that the node stores from now on. It waits out a node that is down. */
@@ -70,8 +75,10 @@ async function* newestFirst(histories: readonly AsyncGenerator<VersionInfo>[]): 
 }
 
 export function createListings(name: string, withNode: WithNode): Listings {
-  async function* pages<T>(page: (node: ReplicaNode, after: string | null) => Promise<Page<T>>) {
-    let after: string | null = null;
+  async function* pages<T>(
+    page: (node: ReplicaNode, after: string | null) => Promise<Page<T>>,
+    after: string | null = null,
+  ) {
     do {
       const got: Result<Page<T>, Fault> = await withNode<Page<T>>(node => page(node, after).then(ok, asResult));
       const [items, next]: Page<T> = unwrap(got);
@@ -80,20 +87,23 @@ export function createListings(name: string, withNode: WithNode): Listings {
     } while (after !== null);
   }
 
-  const keysWith = (prefix: string, options: ReadOptions): AsyncGenerator<ListedKey> =>
-    pages(async (node, after) => {
-      const { keys, next } = unwrap(
-        await node.rpc.call(
-          'private_listKeys',
-          { access: node.access, ...given(prefix, after), ...quorumOf(options) },
-          { longPollMs: QUORUM_WAIT_MS },
-        ),
-      );
-      return [
-        keys.map(({ key, versions }) => ({ key, versions: unwrap(readVersions(node, name, key, versions)) })),
-        next,
-      ];
-    });
+  const keysWith = (prefix: string, options: ListOptions): AsyncGenerator<ListedKey> =>
+    pages(
+      async (node, after) => {
+        const { keys, next } = unwrap(
+          await node.rpc.call(
+            'private_listKeys',
+            { access: node.access, ...given(prefix, after), ...quorumOf(options) },
+            { longPollMs: QUORUM_WAIT_MS },
+          ),
+        );
+        return [
+          keys.map(({ key, versions }) => ({ key, versions: unwrap(readVersions(node, name, key, versions)) })),
+          next,
+        ];
+      },
+      options.after?.startsWith(prefix) ? options.after : null,
+    );
 
   const historyOf = (key: string, options: ReadOptions): AsyncGenerator<VersionInfo> =>
     pages(async (node, after) => {
@@ -109,7 +119,9 @@ export function createListings(name: string, withNode: WithNode): Listings {
 
   return {
     async *keys(prefix = '', options = {}) {
-      for (const spelling of orItself(prefix).sort(compareText)) yield* keysWith(spelling, options);
+      const { after = '' } = options;
+      for (const spelling of orItself(prefix).sort(compareText))
+        if (after.startsWith(spelling) || compareText(after, spelling) < 0) yield* keysWith(spelling, options);
     },
     history: (key, options = {}) => newestFirst(orItself(key).map(spelling => historyOf(spelling, options))),
     async *watch(prefix = '', { signal, onReady, onMissed } = {}) {

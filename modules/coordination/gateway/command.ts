@@ -52,7 +52,9 @@ function parseLockDelay(text: string): number {
 }
 
 function register(program: Command): void {
-  const group = program.command('gateway').description('serve unmodified clients of etcd and ZooKeeper');
+  const group = program
+    .command('gateway')
+    .description('serve programs in any language over HTTP, and clients of etcd and ZooKeeper');
   for (const { protocol, of, port, revisions, load } of GATEWAYS) {
     const gateway = group
       .command(protocol)

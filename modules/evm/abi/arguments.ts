@@ -27,6 +27,7 @@ function argumentOf(parameter: AbiParameter, given: unknown, readAddress: ReadAd
       throw wrong(`a JSON array${parts ? ` of ${parts.length} values` : ', such as [1, 2]'}`);
     return list.map((item, at) => argumentOf(parts?.[at] ?? { ...parameter, type: itemType! }, item, readAddress));
   }
+  if (typeof given === 'object') throw wrong('a single value');
   const text = String(given);
   if (type === 'address') return readAddress(text);
   if (type === 'bool' && !/^(true|false)$/.test(text)) throw wrong('true or false');

@@ -14,18 +14,22 @@ import type { Hex } from '../rules/port.ts';
 
 const FORMS = 'give 0x and 40 hex digits, or a wallet, an account or a token';
 
+/** Without `home`, no wallet is known by its name. */
+export type AddressBook = Pick<Context, 'rpc'> & Partial<Pick<Context, 'home'> & Pick<SigningContext, 'chainInfo'>>;
+
 /**
  * Returns what `use` makes of the addresses that it reads, and the accounts among those, which may not be linked yet.
  * A symbol must be that of a token: a mistyped wallet would otherwise get an address that nobody has.
  */
 export async function withAddresses<T>(
-  { home, rpc, chainInfo }: Context & Partial<Pick<SigningContext, 'chainInfo'>>,
+  { home, rpc, chainInfo }: AddressBook,
   use: (read: ReadAddress) => T,
 ): Promise<readonly [T, Address[]]> {
   const { hasRightChecksum } = await import('./abi.ts');
   const accounts = new Set<Address>();
   const tokens = new Set<string>();
-  const wallets = new Map(Array.from(readAccountNames(home), ([address, name]) => [name, address as Address]));
+  const names = home === undefined ? [] : readAccountNames(home);
+  const wallets = new Map(Array.from(names, ([address, name]) => [name, address as Address]));
   const value = use(text => {
     if (/^0x[\da-fA-F]{40}$/.test(text)) {
       if (hasRightChecksum(text)) return text.toLowerCase() as Hex;
@@ -47,7 +51,7 @@ export async function withAddresses<T>(
   return [value, [...accounts]];
 }
 
-export const readAddress = (context: Context, text: string): Promise<readonly [Hex, Address[]]> =>
+export const readAddress = (context: AddressBook, text: string): Promise<readonly [Hex, Address[]]> =>
   withAddresses(context, read => read(text));
 
 export const linking = (accounts: readonly Address[]): Operation[] =>

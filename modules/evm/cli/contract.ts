@@ -11,37 +11,16 @@ import {
   withSendOptions,
 } from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
-import { operationOf } from '../../../client/transactions/transaction.ts';
 import { AMOUNT_MAX } from '../../../ledger/system/tokens/token.ts';
-import type { Address } from '../../../ledger/types/address.ts';
-import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { bytesOf, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
-import { call, callWithValue } from '../rules/call.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
+import { bytesOf } from '../rules/addresses.ts';
 import { CHUNK_BYTES, runIn } from '../rules/events.ts';
-import { haltMessage } from '../rules/execution.ts';
 import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
-import { revertReasonOf } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
-import type { Items } from './abi.ts';
-import { linking, readAddress, withAddresses } from './addresses.ts';
-import { artifactFault, ownArtifact, readArtifact } from './artifact.ts';
+import { linking, withAddresses } from './addresses.ts';
+import { artifactFault, readArtifact } from './artifact.ts';
+import { type AbiOptions, callOperation, functionCall, type Invocation, tryOut } from './invocation.ts';
 import { registerProof } from './proof.ts';
-
-interface AbiOptions {
-  readonly abi?: string;
-  readonly contract?: string;
-  readonly value?: bigint;
-}
-
-interface Invocation {
-  readonly abi: Items;
-  readonly to: Hex | null;
-  readonly data: Hex;
-  readonly value: bigint;
-  /** Those among the arguments. */
-  readonly accounts: readonly Address[];
-  decodeResult?(output: Hex): unknown;
-}
 
 const ABI_OPTION = ['--abi <file>', 'the source, artifact or ABI of the contract'] as const;
 const CONTRACT_OPTION = ['--contract <name>', 'which contract of a source that has several'] as const;
@@ -119,76 +98,12 @@ async function deployment(context: Context, file: string, given: string[], optio
   return { abi, to: null, data, value: options.value ?? 0n, accounts };
 }
 
-/** With that of its implementation, if it is a proxy. Empty if the node knows none. */
-async function fetchPublishedAbi({ rpc }: Context, address: Hex): Promise<Items> {
-  const { wellFormed } = await import('./abi.ts');
-  const known = await rpc.call('sources_getNames', { addresses: [address] });
-  if (!known.ok) return [];
-  const abis: Items[] = [];
-  for (const each of [address, known.value[0]?.implementation ?? []].flat())
-    abis.push(JSON.parse(unwrap(await rpc.call('sources_get', { address: each }))?.abi ?? '[]'));
-  return wellFormed(abis.flat());
-}
-
-async function functionCall(
-  context: Context,
-  at: string,
-  name: string,
-  given: string[],
-  options: AbiOptions,
-): Promise<Invocation> {
-  const { decodeResult, ERC20, encodeCall, findFunction } = await import('./abi.ts');
-  const [to] = await readAddress(context, at);
-  const builtIn = to === LEDGER_ADDRESS ? ownArtifact('ILedger').abi : tokenAt(to) === null ? null : ERC20;
-  const ofFile = options.abi === undefined ? null : readArtifact(options.abi, options.contract).abi;
-  // A signature needs no ABI, and so no node.
-  const abi = ofFile ?? builtIn ?? (name.includes('(') ? [] : await fetchPublishedAbi(context, to));
-  const item = findFunction(abi, name, given.length);
-  const [data, accounts] = await withAddresses(context, read => encodeCall(item, given, read));
-  return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };
-}
-
 /** A node that lacks the method follows rules under which no vote changes the gas. */
 async function transactionGas({ rpc }: Context): Promise<Hex> {
   const inForce = await rpc.call('validator_getParameters', {});
   const parameters = !inForce.ok && inForce.error.code === 'METHOD_NOT_FOUND' ? [] : unwrap(inForce).parameters;
   const gas = parameters.find(({ name }) => name === 'contracts.gasMax')?.value ?? ETHEREUM_GAS_MAX;
   return `0x${gas.toString(16)}`;
-}
-
-/** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error, or HALTED. */
-async function tryOut(
-  context: Context,
-  { abi, to, data, value, accounts }: Invocation,
-  caller?: string,
-  gas?: Hex,
-): Promise<Hex> {
-  const { rpc } = context;
-  const [from, own] = caller === undefined ? [null, []] : await readAddress(context, caller);
-  if (to !== null && unwrap(await rpc.call('evm_getAddress', { address: to })).codeBytes === 0)
-    throw new FaultError({
-      code: 'UNKNOWN_CONTRACT',
-      message: `there is no ${tokenAt(to) === null ? `contract at ${to}` : `token ${tokenAt(to)}`}`,
-      hint: 'check the address, and that --rpc names the right network',
-    });
-  const trial = { from, to, data, value: `0x${value.toString(16)}`, gas: gas ?? null, accounts: [...own, ...accounts] };
-  const result = await rpc.call('eth_call', { call: trial, block: 'pending' });
-  if (result.ok || result.error.code !== 'EXECUTION_REVERTED') return unwrap(result) as Hex;
-  const { revertText } = await import('./abi.ts');
-  const output = result.error.data!.output as Hex;
-  const reason = revertReasonOf(bytesOf(output));
-  if (reason !== null && result.error.message === haltMessage(reason))
-    throw new FaultError({
-      code: 'HALTED',
-      message: `the contract halts: ${reason}`,
-      hint: 'if it runs out of gas, look for an endless loop, divide the work, or vote for a higher contracts.gasMax',
-    });
-  throw new FaultError({
-    code: 'REVERTED',
-    message: `the contract reverts with ${revertText(abi, output)}`,
-    hint: output === '0x' ? 'check that it has that function; nothing was sent' : 'nothing was sent',
-    data: { output },
-  });
 }
 
 async function sendInvocation(
@@ -214,13 +129,10 @@ async function sendInvocation(
   );
   await send({ ...context, modules, describeReceipt }, options, async synced => {
     invocation = await prepare(synced);
-    const { to, data, value, accounts } = invocation;
     // With these, the transaction meets another state than the present one, or may have changed it already.
     const isForNow = options.once === undefined && options.after === undefined && options.offline === undefined;
     if (isChecked(synced.options) && isForNow)
       await tryOut(synced, invocation, options.wallet, await transactionGas(synced));
-    const fields = { to, data: bytesOf(data.toLowerCase() as Hex) };
-    const operation = value === 0n ? operationOf(call, fields) : operationOf(callWithValue, { ...fields, value });
-    return [...linking(accounts), operation];
+    return [...linking(invocation.accounts), callOperation(invocation)];
   });
 }

@@ -14,7 +14,11 @@ export const ZERO_ADDRESS: Hex = `0x${'0'.repeat(40)}`;
 export const ZERO_HASH: Hex = `0x${'0'.repeat(64)}`;
 
 /** It takes an address with a checksum too. */
-export const evmAddress: Codec<Hex> = mapped(fixed(20), hexOf, address => bytesOf(address.toLowerCase() as Hex));
+export const evmAddress: Codec<Hex> = mapped(fixed(20), hexOf, address => bytesOf(address.toLowerCase() as Hex), {
+  type: 'fixed',
+  length: 20,
+  isPrefixedHex: true,
+});
 export const evmHash: Codec<Hex> = mapped(fixed(32), hexOf, bytesOf);
 
 const KEYLESS_PREFIX = Uint8Array.of(ADDRESS_VERSION, ACCOUNT_KIND, ...new Uint8Array(12));

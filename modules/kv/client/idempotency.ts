@@ -58,8 +58,12 @@ export function once(under: string, name: string, operations: readonly Operation
         'the name takes one operation of its own: ' +
         'split the others into several transactions, each with another name',
     });
-  return operationOf(put, { key, value: onceValue(operations), ttlMs: TTL_MS_MAX, condition: ABSENT });
+  return claimKey(key, onceValue(operations));
 }
+
+/** Writes an idempotency key for a year, unless it exists. */
+export const claimKey = (key: string, value: Bytes): Operation =>
+  operationOf(put, { key, value, ttlMs: TTL_MS_MAX, condition: ABSENT });
 
 /** The idempotency key of a transaction: the name it was made of, and the value that marks the operations as done. */
 export interface IdempotencyKey {

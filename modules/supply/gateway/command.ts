@@ -1,14 +1,9 @@
-import { isIP } from 'node:net';
-import { join } from 'node:path';
 import type { Command } from 'commander';
 import {
   type Context,
   contextOf,
-  faultLine,
-  faultOf,
   integer,
   isLoopback,
-  loadConfig,
   type ModuleCli,
   needsCredentials,
   type Output,
@@ -18,10 +13,10 @@ import {
   unencryptedFault,
   usageError,
 } from '../../../cli/module.ts';
+import type { Access } from '../../../cli/module-server.ts';
 import { createConcealer } from '../capture/disclosures.ts';
 import { readLocalContexts } from '../capture/documents/local-contexts.ts';
 import { attributesOption, contextOption, fieldNames, onConflictOption } from '../capture/options.ts';
-import type { Access } from './gateway.ts';
 import { type AllowedHosts, parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
 
 interface GatewayOptions extends PassphraseOptions {
@@ -64,20 +59,19 @@ function registerGateway(supply: Command): void {
 }
 
 async function accessOf({ host, port, authHome }: GatewayOptions, output: Output): Promise<Access> {
-  if (isIP(host) === 0) throw usageError(`--host ${host} is no IP address`, 'write it like 127.0.0.1, 0.0.0.0 or ::1');
+  const { checkHost, loadAuthSettings, openAccess } = await import('../../../cli/module-server.ts');
+  checkHost(host);
   if (authHome === undefined && isLoopback(host)) return { host, hosts: [], guard: null };
-  const config = authHome === undefined ? null : loadConfig(join(authHome, 'config.toml'), process.env);
+  const config = authHome === undefined ? null : loadAuthSettings(authHome, { host, port });
   if (config === null || !needsCredentials(config))
     throw usageError(
       `whoever reaches ${host} could record events in the name of the wallet`,
       'give --auth-home a directory in which quorate auth init has run',
     );
-  const { openGuard } = await import('../../../cli/module-server.ts');
-  const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
-  const guard = await openGuard(authHome!, config, { signal: new AbortController().signal, onFault });
-  const unencrypted = unencryptedFault({ ...config, rpc: { ...config.rpc, listen: { host, port } } });
+  const access = await openAccess(authHome!, config, output);
+  const unencrypted = unencryptedFault(config);
   if (unencrypted) output.warn(`warning: ${unencrypted.message}; ${unencrypted.hint}`);
-  return { host, hosts: config.rpc.hosts, guard };
+  return access;
 }
 
 async function run(options: GatewayOptions, context: Context): Promise<void> {

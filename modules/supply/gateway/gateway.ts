@@ -5,21 +5,19 @@
  */
 
 import { type IncomingMessage, METHODS } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { endpointText } from '../../../cli/module.ts';
+import type { FastifyInstance, FastifyReply, FastifyRequest, FastifyServerOptions } from 'fastify';
 import {
-  bearerToken,
+  type Access,
+  admit as admitCaller,
   challengeOf,
-  checkOrigin,
-  createPlainServer,
+  createGatewayApp,
   createScheduler,
   discardBody,
-  type Guard,
   httpStatus,
   isPipelined,
   isResponding,
-  openFilesLimit,
+  listenAt,
+  type RunningGateway,
   type Scheduler,
   type Scope,
   scopeFault,
@@ -39,23 +37,8 @@ import { isWebSocketUpgrade, registerWebSockets } from './http/websocket.ts';
 import { escapeIds } from './queries/resource-routes.ts';
 import { problemXml } from './xml/resources.ts';
 
-/** Each can hold a list of jobs that its client does not read. */
-const CONNECTIONS_MAX = 2_048;
-/**
- * Longer than the pools of most clients keep a connection. If it is closed at the moment when a client uses it again,
- * the document is lost to a client that does not repeat a POST.
- */
-const KEEP_ALIVE_MS = 75_000;
 /** A node reads 16 KiB of a request's head, and some is added on the way there. */
 const URL_LENGTH_MAX = 8 * 1024;
-
-/** Where the gateway listens, and who may call it. */
-export interface Access {
-  readonly host: string;
-  /** The names under which it is called. */
-  readonly hosts: readonly string[];
-  readonly guard: Guard | null;
-}
 
 interface GatewayPorts {
   readonly access: Access;
@@ -65,16 +48,14 @@ interface GatewayPorts {
 
 /** Throws a refusal unless the caller may call this server, and has the scope. */
 async function admit({ access, scheduler }: GatewayPorts, request: IncomingMessage, scope: Scope): Promise<void> {
-  const originFault = checkOrigin(request.headers, { hosts: access.hosts, origins: [] });
-  if (originFault?.code === 'HOST_REFUSED')
-    throw new Refusal(403, 'Security', 'not served under that host name', 'have a reverse proxy send Host: localhost');
-  if (originFault !== null)
-    throw new Refusal(403, 'Security', 'pages of other origins are not served', 'programs send no Origin');
-  if (access.guard === null) return;
   const applicant = () => ({ caller: request.socket.remoteAddress ?? null, scheduler, charge: () => null });
-  const verdict = await access.guard.check(request, bearerToken(request), applicant);
+  const verdict = await admitCaller(access, request, applicant);
   const reason = verdict.ok ? scopeFault(verdict.value, scope) : verdict.error;
   if (reason === null) return;
+  if (reason.code === 'HOST_REFUSED')
+    throw new Refusal(403, 'Security', 'not served under that host name', 'have a reverse proxy send Host: localhost');
+  if (reason.code === 'ORIGIN_REFUSED')
+    throw new Refusal(403, 'Security', 'pages of other origins are not served', 'programs send no Origin');
   const title = `${reason.code}: ${reason.message}`;
   const status = httpStatus(reason.code);
   if (status === 503) throw unavailable(title, reason.hint);
@@ -144,14 +125,10 @@ function refuse({ onRefusal }: GatewayPorts, reply: FastifyReply, error: unknown
 
 function createApp(ports: GatewayPorts): FastifyInstance {
   const serverOptions = {
-    keepAliveTimeout: KEEP_ALIVE_MS,
     // The plugin for WebSockets would neither open nor close a connection that still owes an answer.
     shouldUpgradeCallback: (request: IncomingMessage) => isWebSocketUpgrade(request) && !isResponding(request.socket),
   };
-  const app = fastify({
-    serverFactory: listener => createPlainServer(serverOptions, ports.scheduler, listener, ports.access.guard?.tls),
-    forceCloseConnections: true,
-    exposeHeadRoutes: false,
+  const appOptions: FastifyServerOptions = {
     rewriteUrl: ({ url = '' }) => escapeIds(url),
     routerOptions: { ignoreTrailingSlash: true, maxParamLength: Number.MAX_SAFE_INTEGER },
     // No hook runs for a URL that the router cannot decode.
@@ -165,16 +142,13 @@ function createApp(ports: GatewayPorts): FastifyInstance {
         error => refuse(ports, reply, error),
       );
     },
-  });
-  // Operations read their bodies themselves, after all checks, and within the capacity of the queue.
-  for (const method of METHODS) app.addHttpMethod(method, { hasBody: false, overrideExisting: true });
+  };
+  const app = createGatewayApp(ports.access, ports.scheduler, appOptions, serverOptions);
   app.setErrorHandler((error, _request, reply) => refuse(ports, reply, error));
   app.setNotFoundHandler(() => {
     throw notFound('there is no such resource', 'GET / lists the resources; send documents to POST /capture');
   });
   app.addHook('onRequest', (request, reply) => checkRequest(ports, request, reply));
-  // The other half is left for documents, and for the connections to nodes.
-  app.server.maxConnections = Math.min(CONNECTIONS_MAX, (openFilesLimit(process.pid) ?? Number.POSITIVE_INFINITY) / 2);
   return app;
 }
 
@@ -187,12 +161,7 @@ interface GatewayOptions {
   onRefusal?(problem: RequestProblem): void;
 }
 
-interface Gateway {
-  readonly url: string;
-  close(): Promise<void>;
-}
-
-export async function startGateway(routes: readonly Route[], options: GatewayOptions): Promise<Gateway> {
+export async function startGateway(routes: readonly Route[], options: GatewayOptions): Promise<RunningGateway> {
   const { port, onRefusal, access = { host: '127.0.0.1', hosts: [], guard: null } } = options;
   const ports = { access, scheduler: createScheduler(), onRefusal };
   const app = createApp(ports);
@@ -205,7 +174,5 @@ export async function startGateway(routes: readonly Route[], options: GatewayOpt
     app.route({ url, method: 'GET', handler, ...webSocketOptions(subscribe) });
     app.route({ url, method: METHODS.filter(method => method !== 'GET'), handler });
   }
-  await app.listen({ host: access.host, port });
-  const address = endpointText({ host: access.host, port: (app.server.address() as AddressInfo).port });
-  return { url: `${access.guard?.tls ? 'https' : 'http'}://${address}`, close: () => app.close() };
+  return listenAt(app, access, port);
 }

@@ -8,6 +8,7 @@ import {
   selectSynced,
   TERMINATION_SIGNALS,
 } from '../../../cli/module.ts';
+import type { Access } from '../../../cli/module-server.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { captureDocuments } from '../capture/capture.ts';
@@ -18,7 +19,7 @@ import { parseDocument } from '../client/epcis.ts';
 import { lockFolder, openAcceptedDocuments } from './accepted-documents.ts';
 import { CaptureJobs } from './capture-jobs.ts';
 import { captureRoutes, createEvent } from './capture-routes.ts';
-import { type Access, startGateway } from './gateway.ts';
+import { startGateway } from './gateway.ts';
 import { createPages } from './http/pages.ts';
 import { createGatewayLog } from './log.ts';
 import { createCatalogue } from './queries/catalogue.ts';

@@ -1,6 +1,6 @@
 /** Reads what a verified token allows. Few providers follow RFC 9068, so each has its own signs. */
 import type { JWTPayload, JWTVerifyResult } from 'jose';
-import { SCOPES, type Scope } from './scopes.ts';
+import { isKindScope, SCOPES, type Scope } from './scopes.ts';
 
 /** The claim `typ` of Keycloak's tokens that are not for calls. */
 const OTHER_TYPES: readonly unknown[] = ['ID', 'Refresh', 'Offline', 'Logout'];
@@ -28,5 +28,5 @@ export function scopesOf(claims: JWTPayload): readonly Scope[] {
   const { scope, scp, roles } = claims;
   const granted = (scope ?? scp) === undefined && isOfService(claims) ? [roles] : [scope, scp];
   const named = granted.flat().flatMap(value => (typeof value === 'string' ? value.split(' ') : []));
-  return SCOPES.filter(known => named.includes(known));
+  return [...SCOPES.filter(known => named.includes(known)), ...new Set(named.filter(isKindScope))];
 }

@@ -2,7 +2,7 @@
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { type Config, type Endpoint, endpointText, isLoopback } from '../../home/settings.ts';
 
-const needsToken = ({ auth }: Config): boolean => auth.local || auth.keys !== null;
+export const needsToken = ({ auth }: Config): boolean => auth.local || auth.keys !== null;
 
 export const needsCredentials = (config: Config): boolean =>
   needsToken(config) || config.tls.clientAuthorities !== null;

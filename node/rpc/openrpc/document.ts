@@ -1,11 +1,10 @@
 /** Describes the API as an OpenRPC 1.3 document (spec.open-rpc.org), from the schemas that validate its calls. */
-import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
-import type * as v from 'valibot';
 import type { LedgerModule } from '../../../ledger/module/module.ts';
 import { KNOWN_ERRORS } from '../../errors.ts';
 import { VERSION } from '../../version.ts';
 import { isRequired, type Method, unwrapOptional } from '../method.ts';
-import { type Annotations, annotated, annotationsOf, operationObject } from '../schemas.ts';
+import { annotated, annotationsOf, operationObject } from '../schemas.ts';
+import { createSchemaConverter } from './json-schema.ts';
 import { typedOperation } from './payloads.ts';
 import { exampleOf, exampleParams } from './structure.ts';
 
@@ -13,40 +12,7 @@ export function openRpcDocument(
   methods: readonly Method[],
   modules: readonly LedgerModule[],
 ): Readonly<Record<string, unknown>> {
-  const schemas: Record<string, JsonSchema> = {};
-
-  /** The converter copies annotations into its result. A named type moves to `schemas`, and leaves a reference. */
-  function applyAnnotations(converted: JsonSchema & Annotations): JsonSchema {
-    const {
-      typeName,
-      typeDoc = '',
-      note,
-      base: _b,
-      pageOf: _p,
-      brand: _r,
-      kind: _k,
-      example: _e,
-      ...schema
-    } = converted;
-    if (typeName !== undefined) {
-      schemas[typeName] ??= { title: typeName, ...schema, description: typeDoc };
-      return { $ref: `#/components/schemas/${typeName}` };
-    }
-    if (note === undefined) return schema;
-    // Draft 7 ignores whatever stands beside a reference.
-    if (schema.$ref !== undefined) return { allOf: [schema], description: note };
-    return { ...schema, description: schema.description ? `${note} It is ${schema.description}.` : note };
-  }
-
-  function convert(schema: v.GenericSchema): JsonSchema {
-    const { $schema: _, ...converted } = toJsonSchema(schema, {
-      // Patterns in JSON Schema have no flags. With `ignore`, ours are converted without them instead of refused.
-      errorMode: 'ignore',
-      overrideAction: ({ valibotAction, jsonSchema }) =>
-        valibotAction.type === 'metadata' ? applyAnnotations(jsonSchema) : undefined,
-    });
-    return converted;
-  }
+  const { schemas, convert } = createSchemaConverter();
 
   function describe(method: Method): object {
     const { name, summary, notes = [], cost, params, positions, result, errors } = method;

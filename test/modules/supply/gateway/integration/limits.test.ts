@@ -43,6 +43,7 @@ async function scene({ conceal = null as Conceal | null, freeBytes = Number.POSI
   const added: { document: Bytes; notices: readonly string[] }[] = [];
   let heldBytes = 0;
   const jobs: Partial<CaptureJobs> = {
+    overBudget: null,
     reserve(bytes) {
       if (heldBytes + bytes > freeBytes) return false;
       heldBytes += bytes;

@@ -1,0 +1,195 @@
+/** Reads and writes the values of private collections, as the account of the gateway. */
+import * as v from 'valibot';
+import { formatTimestamp } from '../../client/text/timestamp.ts';
+import type { Signatory } from '../../client/wallet/signing-key.ts';
+import { type Fault, type Result, unwrap } from '../../ledger/types/errors.ts';
+import { BoundedMap } from '../../ledger/types/support/bounded-map.ts';
+import { type CollectionClient, collectionClient, type Written } from '../../modules/collections/client/collection.ts';
+import { isCollectionName, NAME_FORM } from '../../modules/collections/rules/collection.ts';
+import { isKey, KEY_FORM, VALUE_BYTES_MAX } from '../../modules/collections/rules/version.ts';
+import { fromBase64, toBase64 } from '../../node/json.ts';
+import { kindFault } from '../../node/rpc/auth/scopes.ts';
+import {
+  addressText,
+  base64Text,
+  hashText,
+  integer,
+  named,
+  note,
+  nullable,
+  showing,
+  textLike,
+  timeText,
+} from '../../node/rpc/schemas.ts';
+import { invalidAt, Problem, refusal } from './server/problem.ts';
+import { type Answer, type Call, type Route, route } from './server/route.ts';
+
+/** Callers choose the names, and each client has connections of its own. */
+const CLIENTS_MAX = 64;
+const KEYS_PER_PAGE = 100;
+
+const textOf = (example: string, accepts: (text: string) => boolean, form: string) =>
+  showing(example, v.pipe(v.string(), v.check(accepts), v.description(form)));
+
+const collection = textOf('prices', isCollectionName, NAME_FORM);
+const key = textOf('juice', isKey, KEY_FORM);
+const context = v.optional(
+  note('That of a read: the write replaces exactly the versions that it has returned.', textLike('0000')),
+);
+const members = v.array(textLike('org0'));
+
+const valueObject = named(
+  'PrivateValue',
+  'What a key of a private collection holds.',
+  v.object({
+    versions: note(
+      'None if the key has no value. Several were written concurrently: a write with `context` replaces them.',
+      v.array(
+        v.object({
+          id: hashText,
+          value: note('null for a deletion.', nullable(base64Text)),
+          author: addressText,
+          member: textLike('org0'),
+          time: timeText,
+          expires: nullable(timeText),
+        }),
+      ),
+    ),
+    context: textLike('0000'),
+  }),
+);
+
+const written = {
+  200: {
+    description: 'It is written, now or earlier.',
+    schema: named(
+      'PrivateWrite',
+      'A new version.',
+      v.object({ id: hashText, members: note('Those that hold it.', members) }),
+    ),
+  },
+};
+
+const ERRORS = ['NOT_FOUND', 'ACCESS_REFUSED', 'NOT_A_REPLICA', 'TOO_FEW_REPLICAS'];
+const WRITE_NOTE =
+  'The idempotency key is kept in the history of the key, not on the ledger. So it holds for this key of this ' +
+  'collection, for its next 1,000 versions, and until it is purged.';
+
+export function collectionRoutes(urls: readonly string[], wallet: Signatory): Route[] {
+  const clients = new BoundedMap<string, CollectionClient>(CLIENTS_MAX);
+  const writes = new Map<string, Promise<unknown>>();
+
+  function clientOf(name: string): CollectionClient {
+    if (!clients.has(name)) clients.set(name, collectionClient(name, wallet, { urls }));
+    return clients.get(name)!;
+  }
+
+  /** A retry waits for the attempt that is under way, so that it finds its version. */
+  async function write(kind: string, call: Call<unknown>, run: () => Promise<Result<Written, Fault>>): Promise<Answer> {
+    const forbidden = kindFault(call.scopes, kind);
+    if (forbidden !== null) throw refusal(forbidden);
+    const writing = (writes.get(call.idempotencyKey) ?? Promise.resolve()).then(run, run);
+    writes.set(call.idempotencyKey, writing);
+    try {
+      const result = await writing;
+      if (!result.ok && result.error.code === 'NAME_TAKEN') throw new Problem(409, result.error, { final: true });
+      return { json: unwrap(result) };
+    } finally {
+      if (writes.get(call.idempotencyKey) === writing) writes.delete(call.idempotencyKey);
+    }
+  }
+
+  const path = '/v1/collections/{collection}/value';
+  return [
+    route({
+      id: 'getPrivateValue',
+      method: 'GET',
+      path,
+      tag: 'private',
+      summary: 'Returns the value of a key.',
+      needs: 'read',
+      params: { collection, key },
+      answers: { 200: { description: 'Its versions.', schema: valueObject } },
+      errors: ERRORS,
+      async answer({ params }) {
+        const current = unwrap(await clientOf(params.collection).get(params.key));
+        const versions = current.versions.map(({ id, kind, value, author, member, time, erasesAt }) => ({
+          id,
+          value: kind === 'deletion' ? null : toBase64(value),
+          author,
+          member,
+          time: formatTimestamp(time),
+          expires: erasesAt ? formatTimestamp(erasesAt) : null,
+        }));
+        return { json: { versions, context: current.context } };
+      },
+    }),
+    route({
+      id: 'putPrivateValue',
+      method: 'PUT',
+      path,
+      tag: 'private',
+      summary: 'Sets the value of a key. For scopes, its kind is `collections.put`.',
+      notes: [WRITE_NOTE],
+      needs: 'submit',
+      params: { collection, key, context },
+      body: v.strictObject({
+        value: note('Up to 16 MiB.', base64Text),
+        ttlMs: v.optional(
+          note('After this time, the version is erased.', integer('a positive integer', 1, 2 ** 42 - 1)),
+        ),
+      }),
+      bodyBytesMax: 1.5 * VALUE_BYTES_MAX,
+      answers: written,
+      errors: [...ERRORS, 'CONFLICT', 'NAME_TAKEN'],
+      answer(call) {
+        const { params, body, idempotencyKey: once } = call;
+        const value = fromBase64(body.value);
+        if (value === null) throw invalidAt('/value', 'must be base64, with padding');
+        const options = { once, context: params.context, ttlMs: body.ttlMs };
+        return write('collections.put', call, () => clientOf(params.collection).put(params.key, value, options));
+      },
+    }),
+    route({
+      id: 'deletePrivateValue',
+      method: 'DELETE',
+      path,
+      tag: 'private',
+      summary: 'Deletes the value of a key, but not its history. For scopes, its kind is `collections.delete`.',
+      notes: [WRITE_NOTE],
+      needs: 'submit',
+      params: { collection, key, context },
+      answers: written,
+      errors: [...ERRORS, 'CONFLICT', 'NAME_TAKEN'],
+      answer(call) {
+        const { params, idempotencyKey: once } = call;
+        const options = { once, context: params.context };
+        return write('collections.delete', call, () => clientOf(params.collection).delete(params.key, options));
+      },
+    }),
+    route({
+      id: 'listPrivateKeys',
+      method: 'GET',
+      path: '/v1/collections/{collection}/keys',
+      tag: 'private',
+      summary: `Lists the keys that have a value, in order, ${KEYS_PER_PAGE} at a time.`,
+      needs: 'read',
+      params: { collection, prefix: v.optional(key), after: v.optional(note('The `next` of the page before.', key)) },
+      answers: {
+        200: {
+          description: 'A page.',
+          schema: v.object({ items: v.array(key), next: showing(null, nullable(v.string())) }),
+        },
+      },
+      errors: ERRORS,
+      async answer({ params: { collection: name, prefix, after } }) {
+        const items: string[] = [];
+        for await (const listed of clientOf(name).keys(prefix, { after })) {
+          if (items.length === KEYS_PER_PAGE) return { json: { items, next: items.at(-1) } };
+          items.push(listed.key);
+        }
+        return { json: { items, next: null } };
+      },
+    }),
+  ];
+}

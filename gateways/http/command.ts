@@ -1,0 +1,30 @@
+/** `quorate gateway http`. */
+import type { Command } from 'commander';
+import { contextOf } from '../../cli/context.ts';
+import { integer } from '../../cli/input/parse.ts';
+import type { ModuleCli } from '../../cli/module-cli.ts';
+import { paragraph } from '../../cli/output/help.ts';
+import { PASSPHRASE_OPTION } from '../../cli/wallet/passphrase.ts';
+import type { RunOptions } from './run.ts';
+
+function register(gateway: Command): void {
+  gateway
+    .command('http')
+    .description('serve transactions, reads and events as plain JSON, with an OpenAPI document, until Ctrl-C')
+    .requiredOption('--wallet <name>', 'an account that signs for all callers')
+    .requiredOption('--auth-home <dir>', 'admit callers by the [auth], [tls] and [rpc] settings in this directory')
+    .option('--port <number>', 'the port to listen on; 0 picks a free one', integer(0, 65_535), 7600)
+    .option('--host <address>', 'the address to listen on; other machines need TLS', '127.0.0.1')
+    .option(...PASSPHRASE_OPTION)
+    .addHelpText('after', paragraph('Every caller needs a token. gateways/http/README.md describes the routes.'))
+    .addHelpText('after', '\nExample:\n  quorate gateway http --wallet shop --auth-home gateway')
+    .action(async (options: RunOptions, command: Command) => {
+      const { runGateway } = await import('./run.ts');
+      await runGateway(options, contextOf(command));
+    });
+}
+
+export const httpGatewayCli: ModuleCli = {
+  name: 'http',
+  commands: [{ word: 'gateway', after: 'gateway zookeeper', load: async () => register }],
+};

@@ -1,0 +1,93 @@
+/** Calls contracts by the names of their functions. */
+import * as v from 'valibot';
+import { AMOUNT_MAX } from '../../ledger/system/tokens/token.ts';
+import type { Address } from '../../ledger/types/address.ts';
+import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { functionCall, type Invocation, tryOut } from '../../modules/evm/cli/invocation.ts';
+import { amountText, named, note, showing, textLike } from '../../node/rpc/schemas.ts';
+import { type Ledger, recencyParams } from './ledger.ts';
+import { invalidAt } from './server/problem.ts';
+import { type Route, route } from './server/route.ts';
+
+export const contractCall = named(
+  'CallByName',
+  'A call of a function of a contract.',
+  v.strictObject({
+    contract: note('0x and 40 hex digits, the symbol of a token, or `ledger`.', textLike('QRT')),
+    function: note(
+      'Its name, if the contract is published or built in. Else a signature, such as `owner() returns (address)`.',
+      textLike('totalSupply'),
+    ),
+    arguments: v.optional(
+      note(
+        'Each as text: integers in decimal, bytes as 0x and hex, and arrays and structs as JSON arrays. An address ' +
+          'can also be an account or a token.',
+        showing([], v.array(v.string())),
+      ),
+    ),
+    value: v.optional(
+      note(
+        'The ether to send with it, in base units.',
+        v.pipe(
+          amountText,
+          v.check(text => /^\d{1,39}$/.test(text) && BigInt(text) <= AMOUNT_MAX),
+        ),
+      ),
+    ),
+  }),
+);
+
+export type ContractCall = v.InferInput<typeof contractCall>;
+
+const UNPUBLISHED_HINT = "publish the contract, or give a signature such as 'balanceOf(address) returns (uint256)'";
+
+/** `pointer` is the place of the call in the body. */
+export async function invocationOf({ rpc }: Ledger, call: ContractCall, pointer: string): Promise<Invocation> {
+  try {
+    return await functionCall({ rpc }, call.contract, call.function, call.arguments ?? [], {
+      value: BigInt(call.value ?? 0),
+    });
+  } catch (error) {
+    if (!(error instanceof FaultError) || error.code !== 'USAGE') throw error;
+    throw invalidAt(
+      pointer,
+      `is no valid call: ${error.message}`,
+      error.hint.includes('--abi') ? UNPUBLISHED_HINT : error.hint,
+    );
+  }
+}
+
+const contractResult = named(
+  'ContractResult',
+  'What a function has returned.',
+  v.object({
+    result: note(
+      'One value, or a list of several. Integers are decimal strings. It is `output` if no ABI describes that.',
+      showing('1250', v.unknown()),
+    ),
+    output: note('The bytes, in hex.', textLike(`0x${'4e2'.padStart(64, '0')}`)),
+  }),
+);
+
+export const contractRoute = (ledger: Ledger, account: Address): Route =>
+  route({
+    id: 'readContract',
+    method: 'POST',
+    path: '/v1/contracts/read',
+    tag: 'contracts',
+    summary:
+      'Runs a function of a contract as the account of the gateway, and returns its result. Nothing is recorded.',
+    notes: ['To record a call, send the operation `evm.callByName` in a transaction.'],
+    needs: 'read',
+    params: recencyParams,
+    body: contractCall,
+    answers: { 200: { description: 'The result.', schema: contractResult } },
+    errors: ['UNKNOWN_CONTRACT', 'REVERTED', 'HALTED'],
+    async answer({ params, body }) {
+      // The client then takes no answer that is older.
+      unwrap(await ledger.read('chain_getBlock', {}, params));
+      const invocation = await invocationOf(ledger, body, '');
+      const output = await tryOut({ rpc: ledger.rpc }, invocation, account);
+      return { json: { result: invocation.decodeResult!(output), output } };
+    },
+  });

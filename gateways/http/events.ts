@@ -1,0 +1,138 @@
+/** Final events as server-sent events, in the form, with the ids and with the filter of the exports. */
+import * as v from 'valibot';
+import type { FullBlock } from '../../client/reading/block-stream.ts';
+import { unwrap } from '../../ledger/types/errors.ts';
+import { fault } from '../../node/errors.ts';
+import {
+  addressText,
+  countNumber,
+  eventObject,
+  extended,
+  heightNumber,
+  integer,
+  named,
+  note,
+  textLike,
+  timeText,
+  transactionIdText,
+} from '../../node/rpc/schemas.ts';
+import { cursorAfterEvent, eventsFrom, idAfterBlock } from '../follower/events.ts';
+import { type EventFilter, eventFilter } from '../follower/filter.ts';
+import { type Cursor, checkContinues, cursorAfter, Follower } from '../follower/follower.ts';
+import type { Ledger } from './ledger.ts';
+import { invalidParameter, problemJson, problemOf, refusal } from './server/problem.ts';
+import { type Route, route } from './server/route.ts';
+
+/** Each reads every block for itself, and holds one of the client's 256 long polls. */
+const STREAMS_MAX = 100;
+/** Then a stream ends, and its caller can turn to another gateway. */
+const NODE_WAIT_MS = 30_000;
+/** How often a stream in which nothing matches tells how far it has read. */
+const POSITION_INTERVAL_MS = 5_000;
+
+const cloudEvent = named(
+  'CloudEvent',
+  'A final event, as CloudEvents 1.0 describes it.',
+  v.object({
+    specversion: textLike('1.0'),
+    id: note(
+      'The same on every node. Give it as `Last-Event-ID` to go on after it.',
+      textLike(`7:0:${'9c'.repeat(32)}`),
+    ),
+    source: note('Names the network.', textLike(`urn:quorate:${'9c'.repeat(32)}`)),
+    type: textLike('quorate.tokens.burnt'),
+    subject: transactionIdText,
+    time: timeText,
+    datacontenttype: textLike('application/json'),
+    data: extended(eventObject, {
+      height: heightNumber,
+      index: note('Among all events of the block.', countNumber),
+      transaction: transactionIdText,
+      sender: addressText,
+    }),
+  }),
+);
+
+interface Start {
+  readonly cursor: Cursor;
+  /** Is set if the same request would later begin elsewhere. */
+  readonly id?: string;
+}
+
+/** Throws now what would end the stream at once. */
+async function startOf(ledger: Ledger, lastId: string | undefined, from: number | undefined): Promise<Start> {
+  const blockAt = async (height?: number): Promise<FullBlock> =>
+    unwrap(await ledger.read('chain_getBlock', height === undefined ? {} : { height }, {})) as FullBlock;
+  if (lastId) {
+    const cursor = cursorAfterEvent(lastId);
+    if (cursor === null) throw invalidParameter('Last-Event-ID', 'is no id of an event');
+    checkContinues(cursor, await blockAt(cursor.height));
+    return { cursor };
+  }
+  const newest = await blockAt();
+  if (from === undefined) return { cursor: cursorAfter(newest), id: idAfterBlock(cursorAfter(newest)) };
+  if (from <= newest.header.height) await blockAt(from);
+  return { cursor: { height: from, index: 0, lastBlock: null } };
+}
+
+/** A message with nothing but an id moves the position of a client, and is no event to it. */
+async function* messages(
+  ledger: Ledger,
+  start: Start,
+  filter: EventFilter,
+  signal: AbortSignal,
+): AsyncGenerator<string> {
+  yield start.id === undefined ? ':\n\n' : `id: ${start.id}\n\n`;
+  try {
+    const follower = await Follower.open({ rpc: ledger.rpc, follow: true, signal, retryTimeoutMs: NODE_WAIT_MS });
+    let toldAt = performance.now();
+    for await (const { events, next } of eventsFrom(follower, start.cursor, filter)) {
+      if (events.length === 0 && performance.now() - toldAt < POSITION_INTERVAL_MS) continue;
+      toldAt = performance.now();
+      const text = events.map(event => `id: ${event.id}\ndata: ${JSON.stringify(event)}\n\n`).join('');
+      yield text || `id: ${idAfterBlock(next)}\n\n`;
+    }
+  } catch (error) {
+    if (!signal.aborted) yield `event: problem\ndata: ${JSON.stringify(problemJson(problemOf(error)))}\n\n`;
+  }
+}
+
+const anyOf = (text: string, example: string) => v.optional(note(text, v.array(textLike(example))));
+
+export function eventRoute(ledger: Ledger): Route {
+  const open = new Set<AbortSignal>();
+  return route({
+    id: 'streamEvents',
+    method: 'GET',
+    path: '/v1/events',
+    tag: 'events',
+    summary: 'Streams final events in order, as server-sent events.',
+    notes: [
+      'The `data` of each message is a `CloudEvent`. A message without `data` only tells the position in its `id`. ' +
+        'A message of the type `problem` ends the stream: connect again with the last id.',
+      'Repeat a parameter to give several values. An event must match one value of each parameter.',
+    ],
+    needs: 'read',
+    params: {
+      module: anyOf('Modules whose events are wanted.', 'tokens'),
+      kind: anyOf('Kinds of events.', 'tokens.transferred'),
+      account: anyOf('Addresses that an attribute of the event must name.', `0x${'9c'.repeat(20)}`),
+      from: v.optional(note('The first block; by default the next one.', integer('a height from 1 on', 1))),
+    },
+    headers: { 'Last-Event-ID': 'The stream goes on after this id, whatever `from` says. It works on every gateway.' },
+    answers: { 200: { description: 'A stream of these.', type: 'text/event-stream', schema: cloudEvent } },
+    errors: ['PRUNED', 'NOT_FOUND', 'OTHER_HISTORY', 'TOO_MANY_SUBSCRIPTIONS'],
+    async answer({ params, header, signal }) {
+      const filter = unwrap(eventFilter({ modules: params.module, kinds: params.kind, accounts: params.account }));
+      const start = await startOf(ledger, header('last-event-id'), params.from);
+      for (const each of open) if (each.aborted) open.delete(each);
+      if (open.size >= STREAMS_MAX)
+        throw refusal(
+          fault('TOO_MANY_SUBSCRIPTIONS', `${STREAMS_MAX} streams are open`, { hint: 'use another gateway' }),
+        );
+      const closed = signal();
+      open.add(closed);
+      return { events: messages(ledger, start, filter, closed) };
+    },
+  });
+}

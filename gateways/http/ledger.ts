@@ -1,0 +1,64 @@
+/** The gateway's calls of nodes, and how recent their answers have to be. */
+import * as v from 'valibot';
+import type { Nodes } from '../../cli/ledger/nodes.ts';
+import type { ChainStatus, MethodName, Methods } from '../../client/api.ts';
+import { CONSISTENCIES, type Consistency } from '../../client/rpc/consistency.ts';
+import type { Rpc } from '../../client/rpc/rpc.ts';
+import { type Fault, type Result, unwrap } from '../../ledger/types/errors.ts';
+import { heightNumber, note, oneOf } from '../../node/rpc/schemas.ts';
+
+export interface Recency {
+  readonly consistency?: Consistency | undefined;
+  readonly minHeight?: number | undefined;
+}
+
+export const recencyParams = {
+  consistency: v.optional(
+    note(
+      'By default `linearizable`: the answer covers all that was final when the request arrived. `current` is faster ' +
+        'and needs no quorum, and `local` allows old state.',
+      oneOf(...CONSISTENCIES),
+    ),
+  ),
+  minHeight: v.optional(note('The answer must cover this block, such as that of a receipt.', heightNumber)),
+};
+
+export interface Ledger {
+  readonly rpc: Rpc;
+  /** At most a second old. Throws if no node answers. */
+  status(): Promise<ChainStatus>;
+  /** Unless `recency` says otherwise, it covers the writes that any gateway has reported. */
+  read<M extends MethodName>(
+    method: M,
+    params: Methods[M]['params'],
+    recency: Recency,
+  ): Promise<Result<Methods[M]['result'], Fault>>;
+}
+
+const STATUS_AGE_MS_MAX = 1_000;
+
+export function createLedger({ rpc, consistency: chosen }: Nodes): Ledger {
+  let usual: Consistency = chosen ?? 'linearizable';
+  let latest: Promise<ChainStatus> | null = null;
+  let expiresAt = 0;
+
+  function status(): Promise<ChainStatus> {
+    if (latest !== null && performance.now() < expiresAt) return latest;
+    expiresAt = Number.POSITIVE_INFINITY;
+    latest = rpc.call('chain_getStatus', {}).then(answer => {
+      expiresAt = performance.now() + (answer.ok ? STATUS_AGE_MS_MAX : 0);
+      return unwrap(answer);
+    });
+    return latest;
+  }
+
+  const read: Ledger['read'] = async (method, params, recency) => {
+    const { consistency = usual, minHeight = 0 } = recency;
+    const answer = await rpc.call(method, { ...params, consistency }, { minHeight });
+    if (answer.ok || answer.error.code !== 'NOT_LINEARIZABLE' || recency.consistency !== undefined) return answer;
+    // Under proof of work, there is no quorum to ask.
+    usual = 'current';
+    return read(method, params, { ...recency, consistency: usual });
+  };
+  return { rpc, status, read };
+}

@@ -1,0 +1,40 @@
+/** The table of routes, from which both the server and the OpenAPI document are made. */
+import type { Nodes } from '../../cli/ledger/nodes.ts';
+import type { Signatory } from '../../client/wallet/signing-key.ts';
+import type { LedgerModule } from '../../ledger/module/module.ts';
+import { declarationsOf } from '../../node/composition/declarations.ts';
+import { collectionRoutes } from './collections.ts';
+import { contractRoute } from './contracts.ts';
+import { eventRoute } from './events.ts';
+import { createLedger } from './ledger.ts';
+import { documentRoutes } from './openapi/routes.ts';
+import { operatorRoutes } from './operator.ts';
+import { readRoutes } from './reads.ts';
+import type { Metrics } from './server/metrics.ts';
+import type { Route } from './server/route.ts';
+import { Outcomes } from './transactions/outcomes.ts';
+import { transactionRoutes } from './transactions/routes.ts';
+
+export interface GatewayPorts {
+  readonly modules: readonly LedgerModule[];
+  readonly nodes: Nodes;
+  readonly wallet: Signatory;
+  readonly metrics: Metrics;
+  readonly stopped: AbortSignal;
+  /** Learns of trouble that no caller is told any more. */
+  onFault(error: unknown): void;
+}
+
+export function gatewayRoutes({ modules, nodes, wallet, metrics, stopped, onFault }: GatewayPorts): Route[] {
+  const ledger = createLedger(nodes);
+  const outcomes = new Outcomes({ ledger, wallet, stopped, onFault });
+  const routes = [
+    ...transactionRoutes({ modules, ledger, outcomes, account: wallet.address }),
+    contractRoute(ledger, wallet.address),
+    eventRoute(ledger),
+    ...collectionRoutes(nodes.urls, wallet),
+    ...readRoutes(declarationsOf(modules).groups, ledger),
+    ...operatorRoutes({ ledger, metrics, outcomes, account: wallet.address }),
+  ];
+  return [...routes, ...documentRoutes(routes)];
+}

@@ -1,0 +1,73 @@
+/** Checks the options of the command, and runs the gateway until it is stopped. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Context } from '../../cli/context.ts';
+import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
+import { type AuthSettings, checkHost, loadAuthSettings, openAccess } from '../../cli/gateway/access.ts';
+import { quoted } from '../../cli/output/shell.ts';
+import { createWarningLimit } from '../../cli/output/warnings.ts';
+import { TERMINATION_SIGNALS } from '../../cli/termination-signals.ts';
+import type { PassphraseOptions } from '../../cli/wallet/passphrase.ts';
+import { openSignatory } from '../../cli/wallet/store.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
+import { MODULES } from '../../modules/rules.ts';
+import { needsToken, unencryptedFault } from '../../node/rpc/auth/exposure.ts';
+import { gatewayRoutes } from './routes.ts';
+import { createMetrics } from './server/metrics.ts';
+import { startServer } from './server/server.ts';
+
+export interface RunOptions extends PassphraseOptions {
+  readonly wallet: string;
+  readonly authHome: string;
+  readonly port: number;
+  readonly host: string;
+}
+
+function safeSettings({ authHome, host, port }: RunOptions): AuthSettings {
+  checkHost(host);
+  const file = join(authHome, 'config.toml');
+  const settings = existsSync(file) ? loadAuthSettings(authHome, { host, port }) : null;
+  if (settings === null || !needsToken(settings))
+    throw usageError(
+      `${authHome} has no tokens, so whoever reaches the gateway could spend what the wallet has`,
+      `${settings ? '' : `create an empty ${quoted(file)}, and `}run quorate auth init --home ${quoted(authHome)}`,
+    );
+  const unencrypted = unencryptedFault(settings);
+  if (unencrypted === null) return settings;
+  const message = `the tokens of other machines would travel to ${host} unencrypted`;
+  throw new FaultError({ code: 'TLS_NEEDED', message, hint: unencrypted.hint });
+}
+
+export async function runGateway(options: RunOptions, context: Context): Promise<void> {
+  const { output } = context;
+  const settings = safeSettings(options);
+  const access = await openAccess(options.authHome, settings, output);
+  const wallet = await openSignatory(context, options.wallet, { ...options, timeout: Number.POSITIVE_INFINITY });
+  const mayWarn = createWarningLimit();
+  function onFault(error: unknown): void {
+    const fault = faultOf(error);
+    if (mayWarn(fault.code)) output.warn(faultLine(fault));
+  }
+  // It goes on if the program that reads its output has ended.
+  process.stdout.removeAllListeners('error').on('error', () => {});
+  const stopping = new AbortController();
+  const metrics = createMetrics();
+  const routes = gatewayRoutes({
+    modules: MODULES,
+    nodes: context,
+    wallet,
+    metrics,
+    stopped: stopping.signal,
+    onFault,
+  });
+  const server = await startServer(routes, { access, port: options.port, limits: settings.rpc, metrics, onFault });
+  output.answerLine(
+    { url: server.url, account: wallet.address },
+    () => `${server.url} signs as ${options.wallet}, until Ctrl-C; its operations are in ${server.url}/openapi.json`,
+  );
+  await new Promise<void>(resolve => {
+    for (const signal of TERMINATION_SIGNALS) process.once(signal, () => resolve());
+  });
+  await server.close();
+  stopping.abort();
+}

@@ -1,0 +1,129 @@
+/** The body of a transaction: its schema, and the operations that it stands for. */
+import * as v from 'valibot';
+import { payloadsOf } from '../../../client/transactions/transaction.ts';
+import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { utf8 } from '../../../ledger/types/bytes.ts';
+import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
+import { OPERATIONS_MAX, type Operation, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
+import { linking } from '../../../modules/evm/cli/addresses.ts';
+import { callOperation } from '../../../modules/evm/cli/invocation.ts';
+import { onceValue } from '../../../modules/kv/client/idempotency.ts';
+import { remove } from '../../../modules/kv/rules/delete.ts';
+import { idempotencyKey } from '../../../modules/kv/rules/idempotency.ts';
+import { put } from '../../../modules/kv/rules/put.ts';
+import { fault } from '../../../node/errors.ts';
+import { kindFault, type Scope } from '../../../node/rpc/auth/scopes.ts';
+import { payloadSchema } from '../../../node/rpc/openrpc/payloads.ts';
+import { exampleOf } from '../../../node/rpc/openrpc/structure.ts';
+import { addressText, named, note, showing } from '../../../node/rpc/schemas.ts';
+import { type ContractCall, contractCall, invocationOf } from '../contracts.ts';
+import type { Ledger } from '../ledger.ts';
+import { checked } from '../server/input.ts';
+import { invalidAt, Problem, refusal } from '../server/problem.ts';
+import type { Intent } from './outcomes.ts';
+import { encodePayload } from './payload.ts';
+
+/** Not an operation of the ledger: the gateway makes an `evm.call` or `evm.callWithValue` of it. */
+const CALL_BY_NAME = 'evm.callByName';
+
+/** The idempotency key takes one operation. */
+const listOf = <S extends v.GenericSchema>(operation: S) =>
+  v.strictObject({
+    operations: note(
+      'They take effect in this order, all of them or none.',
+      v.pipe(v.array(operation), v.minLength(1), v.maxLength(OPERATIONS_MAX - 1)),
+    ),
+  });
+
+export const requestBody = listOf(v.strictObject({ kind: v.string(), payload: v.unknown() }));
+
+/** The same with the type of each payload. */
+export function typedRequestBody(modules: readonly LedgerModule[]): v.GenericSchema {
+  const payloads = modules.flatMap(({ operations }) =>
+    operations.map(each => [each.kind, payloadSchema(each, true)] as const),
+  );
+  const variants = [...payloads, [CALL_BY_NAME, contractCall] as const].map(([kind, payload]) =>
+    showing({ kind, payload: exampleOf(payload) }, v.strictObject({ kind: v.literal(kind), payload })),
+  );
+  const operation = named(
+    'Operation',
+    'One change of the ledger. `kind` decides what `payload` has.',
+    v.union(variants),
+  );
+  const payment = { kind: 'tokens.transfer', payload: { token: 'QRT', to: exampleOf(addressText), amount: '1250' } };
+  return named(
+    'TransactionRequest',
+    'The operations of a transaction.',
+    showing({ operations: [payment] }, listOf(operation)),
+  );
+}
+
+interface Step {
+  /** What is hashed. For a call by name, it does not depend on what is published, which can change between retries. */
+  readonly operation: Operation;
+  readonly call?: ContractCall;
+}
+
+function callStep(payload: unknown, pointer: string): Step {
+  const call = checked(contractCall, payload, pointer);
+  const text = JSON.stringify([call.contract, call.function, call.arguments ?? [], call.value ?? '0']);
+  return { operation: { kind: CALL_BY_NAME, payload: utf8(text) }, call };
+}
+
+/** Links come first, so that the caller's operations are the last ones of the transaction. */
+async function operationsOf(steps: readonly Step[], ledger: Ledger): Promise<Operation[]> {
+  const accounts = new Set<Address>();
+  const operations: Operation[] = [];
+  for (const [i, { operation, call }] of steps.entries()) {
+    const invocation = call && (await invocationOf(ledger, call, `/operations/${i}/payload`));
+    for (const account of invocation?.accounts ?? []) accounts.add(account);
+    operations.push(invocation ? callOperation(invocation) : operation);
+  }
+  if (accounts.size + operations.length < OPERATIONS_MAX) return [...linking([...accounts]), ...operations];
+  throw refusal(fault('TOO_MANY_OPERATIONS', 'the calls name too many accounts, each of which takes an operation'));
+}
+
+export type ReadRequest = (body: v.InferInput<typeof requestBody>, scopes: readonly Scope[]) => Intent;
+
+/** The function that it returns throws a problem unless the body is valid, and the scopes allow all of it. */
+export function requestReader(modules: readonly LedgerModule[], ledger: Ledger, account: Address): ReadRequest {
+  const definitions = operationsByKind(modules);
+  const kinds = [...definitions.keys(), CALL_BY_NAME];
+  const reserved = idempotencyKey(account, '');
+
+  function checkKeys(operation: Operation, pointer: string): void {
+    const [changed] = [...payloadsOf(put, [operation]), ...payloadsOf(remove, [operation])];
+    if (!changed?.key.startsWith(reserved)) return;
+    const message = `the keys below ${reserved} record the outcomes of requests`;
+    throw new Problem(403, { code: 'KEY_RESERVED', message, hint: 'use another key' }, { pointer: `${pointer}/key` });
+  }
+
+  function stepOf(kind: string, payload: unknown, pointer: string, scopes: readonly Scope[]): Step {
+    const definition = definitions.get(kind);
+    if (definition === undefined && kind !== CALL_BY_NAME)
+      throw invalidAt(
+        `${pointer}/kind`,
+        'is no kind of operation',
+        didYouMean(kind.slice(0, 64), kinds, 'GET / lists them'),
+      );
+    const forbidden = kindFault(scopes, kind);
+    if (forbidden !== null) throw new Problem(403, forbidden, { pointer: `${pointer}/kind` });
+    if (definition === undefined) return callStep(payload, `${pointer}/payload`);
+    const operation = { kind, payload: encodePayload(definition.schema, payload, `${pointer}/payload`) };
+    checkKeys(operation, `${pointer}/payload`);
+    return { operation };
+  }
+
+  return (body, scopes) => {
+    const steps = body.operations.map(({ kind, payload }, i) => stepOf(kind, payload, `/operations/${i}`, scopes));
+    const bytes = steps.reduce((sum, { operation }) => sum + operation.payload.length, 0);
+    if (bytes > TRANSACTION_BYTES_MAX)
+      throw refusal(fault('TRANSACTION_TOO_LARGE', `the operations have more than ${TRANSACTION_BYTES_MAX} bytes`));
+    return {
+      hash: onceValue(steps.map(({ operation }) => operation)),
+      bytes,
+      operations: () => operationsOf(steps, ledger),
+    };
+  };
+}

@@ -1,0 +1,175 @@
+/** Sends transactions, and tells their outcomes. */
+import * as v from 'valibot';
+import { refusalText } from '../../../client/transactions/refusals.ts';
+import type { LedgerModule } from '../../../ledger/module/module.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { equalBytes } from '../../../ledger/types/bytes.ts';
+import { askAll, callsIn } from '../../../modules/sources/client/questions.ts';
+import {
+  finalReceiptObject,
+  named,
+  note,
+  nullable,
+  oneOf,
+  timeoutNumber,
+  transactionIdText,
+} from '../../../node/rpc/schemas.ts';
+import type { Ledger } from '../ledger.ts';
+import { idempotencyKeyText } from '../server/input.ts';
+import { Problem } from '../server/problem.ts';
+import { type Answer, type Route, route } from '../server/route.ts';
+import type { Outcome, Outcomes } from './outcomes.ts';
+import { requestBody, requestReader, typedRequestBody } from './request.ts';
+
+interface TransactionPorts {
+  readonly modules: readonly LedgerModule[];
+  readonly ledger: Ledger;
+  readonly outcomes: Outcomes;
+  readonly account: Address;
+}
+
+/** Less than the ten seconds after which some clients give up. */
+const WAIT_MS = 8_000;
+
+const outcomeObject = named(
+  'Outcome',
+  'What has become of the transaction with an idempotency key.',
+  v.object({
+    key: idempotencyKeyText,
+    status: note(
+      '`pending`: the key has no outcome yet. Send the same request again until it has.',
+      oneOf('succeeded', 'pending'),
+    ),
+    receipt: note(
+      'null while it is pending, and once the nodes no longer have its block.',
+      nullable(finalReceiptObject),
+    ),
+  }),
+);
+
+const ANSWERS: Route['answers'] = {
+  200: { description: 'The operations have taken effect, now or earlier.', schema: outcomeObject },
+  202: {
+    description: 'There is no outcome yet.',
+    schema: outcomeObject,
+    headers: { Location: 'Where to ask for it, on any gateway with this wallet.' },
+  },
+};
+
+const REFUSED_NOTE =
+  'The status 422 is a refusal by the ledger, with its code and its receipt. Nothing has changed, and nothing will ' +
+  'under this key.';
+
+function pending(key: string, transaction: string | undefined): Answer {
+  const location = `/v1/outcome?${new URLSearchParams({ key, ...(transaction && { transaction }) })}`;
+  return { status: 202, headers: { location, 'retry-after': '1' }, json: { key, status: 'pending', receipt: null } };
+}
+
+/** Returns null if `outcome` has not settled in time. */
+async function within(ms: number, outcome: Promise<Outcome>): Promise<Outcome | null> {
+  const late = Promise.withResolvers<null>();
+  const timer = setTimeout(late.resolve, ms, null);
+  try {
+    return await Promise.race([outcome, late.promise]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** `count` is that of the operations in the caller's body, if it has sent one. */
+async function refusalOf({ rpc }: Ledger, { receipt, transaction }: Outcome, count?: number): Promise<Problem> {
+  const hint = 'nothing has changed: correct the cause, and send it with a new key';
+  if (receipt === null || transaction === undefined) {
+    const message = 'the ledger has refused it, in a block that the nodes no longer have';
+    return new Problem(422, { code: 'REFUSED_EARLIER', message, hint }, { final: true });
+  }
+  const { code, operation } = receipt;
+  const reverts = callsIn(transaction, receipt).flatMap(({ revert }) => revert ?? []);
+  const decoded = await askAll(items => rpc.call('sources_decode', { items, consistency: 'local' }), reverts);
+  const [error] = decoded.ok ? decoded.value.values() : [];
+  const about = receipt.reason ?? error?.text ?? receipt.concerns;
+  const message = `the ledger refused ${transaction.operations[operation]?.kind}: ${refusalText(code)}${about && ` (${about})`}`;
+  const index = count === undefined ? -1 : operation - (transaction.operations.length - count);
+  const pointer = index < 0 ? undefined : `/operations/${index}`;
+  return new Problem(422, { code, message, hint }, { final: true, pointer, receipt });
+}
+
+function nameTaken(key: string, { receipt }: Outcome): Problem {
+  const fault = {
+    code: 'NAME_TAKEN',
+    message: `the key ${key} was used for other operations`,
+    hint: 'use another key to do this as well',
+    data: { transaction: receipt?.transaction ?? null },
+  };
+  return new Problem(409, fault, { final: true });
+}
+
+export function transactionRoutes({ modules, ledger, outcomes, account }: TransactionPorts): Route[] {
+  const readRequest = requestReader(modules, ledger, account);
+
+  async function answerOf(key: string, outcome: Outcome, count?: number): Promise<Answer> {
+    if (outcome.succeeded) return { json: { key, status: 'succeeded', receipt: outcome.receipt } };
+    throw await refusalOf(ledger, outcome, count);
+  }
+
+  return [
+    route({
+      id: 'sendTransaction',
+      method: 'POST',
+      path: '/v1/transactions',
+      tag: 'transactions',
+      summary: 'Signs operations as one transaction, and waits for its outcome.',
+      notes: [
+        'For a year, the same key and operations give the same outcome, on every gateway with this wallet. After a ' +
+          '202, a lost connection, or an error whose `final` is false, send the same request again.',
+        REFUSED_NOTE,
+      ],
+      needs: 'submit',
+      params: { timeoutMs: timeoutNumber(WAIT_MS) },
+      body: requestBody,
+      wholeBody: typedRequestBody(modules),
+      answers: ANSWERS,
+      errors: [
+        'NAME_TAKEN',
+        'KEY_RESERVED',
+        'UNKNOWN_SENDER',
+        'NOT_AUTHORISED',
+        'OVER_BUDGET',
+        'TRANSACTION_TOO_LARGE',
+      ],
+      async answer({ params: { timeoutMs = WAIT_MS }, body, scopes, idempotencyKey: key }) {
+        const intent = readRequest(body, scopes);
+        const attempt = outcomes.attempt(key, intent);
+        // A 202 is for what has been sent.
+        const first =
+          (await within(timeoutMs, attempt.outcome)) ?? (await Promise.race([attempt.outcome, attempt.sent]));
+        if (typeof first === 'string') return pending(key, first);
+        if (!equalBytes(first.hash, intent.hash)) throw nameTaken(key, first);
+        return answerOf(key, first, body.operations.length);
+      },
+    }),
+    route({
+      id: 'getOutcome',
+      method: 'GET',
+      path: '/v1/outcome',
+      tag: 'transactions',
+      summary: 'Returns the outcome of the transaction with an idempotency key.',
+      notes: [
+        'A key without an outcome is `pending`, also if it was never sent: no gateway can rule out that another one ' +
+          'has an attempt under way. If it stays so, send the request again.',
+        REFUSED_NOTE,
+      ],
+      needs: 'token',
+      params: {
+        key: idempotencyKeyText,
+        transaction: v.optional(note('As the header `Location` of a 202 has it.', transactionIdText)),
+      },
+      answers: ANSWERS,
+      async answer({ params: { key, transaction } }) {
+        const found = await outcomes.find(key, transaction);
+        const outcome = found && (await within(WAIT_MS, found.outcome));
+        return outcome === null ? pending(key, transaction) : answerOf(key, outcome);
+      },
+    }),
+  ];
+}

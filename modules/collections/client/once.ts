@@ -1,0 +1,64 @@
+/**
+ * Finds the version that an earlier call has written under the same name. The name is kept as the beginning of the
+ * version's session, so nothing about a private write reaches the ledger.
+ */
+import { sha256 } from '#crypto';
+import type { Address } from '../../../ledger/types/address.ts';
+import { type Bytes, concatBytes, equalBytes, utf8 } from '../../../ledger/types/bytes.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { type Kind, SALT_BYTES } from '../rules/version.ts';
+import type { ReplicaNode } from './replica-node.ts';
+import { fetchBody, sendVersion, type VersionInfo } from './versions.ts';
+
+/** The rest of a session stays random, so that two attempts in the same millisecond have different dots. */
+const MARK_BYTES = 6;
+/** Without it, each write of a key would take longer than the one before. */
+const SEARCHED_VERSIONS_MAX = 1_000;
+
+const markOf = (name: string): Bytes => sha256(utf8(name)).subarray(0, MARK_BYTES);
+
+export const namedSession = (name: string, random: Bytes): Bytes =>
+  concatBytes(markOf(name), random.subarray(MARK_BYTES));
+
+/** `history` is newest first. Of versions that were written concurrently, it returns the oldest. */
+export async function findNamed(
+  history: AsyncIterable<VersionInfo>,
+  author: Address,
+  name: string,
+): Promise<VersionInfo | null> {
+  const mark = markOf(name);
+  let found: VersionInfo | null = null;
+  let searched = 0;
+  for await (const version of history) {
+    if (version.author === author && equalBytes(version.signed.header.session.subarray(0, MARK_BYTES), mark))
+      found = version;
+    if (++searched > SEARCHED_VERSIONS_MAX) break;
+  }
+  return found;
+}
+
+interface Wanted {
+  readonly kind: Kind;
+  /** With a salt of its own. */
+  readonly body: Bytes;
+  readonly ttlMs: number | undefined;
+}
+
+/** Sends an earlier version again, as it may not have reached its quorum. Returns the members that hold it. */
+export async function completeNamed(
+  node: ReplicaNode,
+  earlier: VersionInfo,
+  { kind, body, ttlMs }: Wanted,
+  quorum: string | undefined,
+): Promise<Result<readonly string[], Fault>> {
+  const hint = 'use another name to write this as well';
+  const taken = err({ code: 'NAME_TAKEN', message: 'that name was used for another write of this key', hint });
+  const erasesAt = ttlMs === undefined ? null : earlier.time + Math.ceil(ttlMs);
+  if (earlier.kind !== kind || earlier.erasesAt !== erasesAt || earlier.signed.header.size !== body.length)
+    return taken;
+  if (earlier.isErased) return ok([]);
+  const stored = await fetchBody(node, earlier);
+  if (!stored.ok) return stored;
+  if (!equalBytes(stored.value.subarray(SALT_BYTES), body.subarray(SALT_BYTES))) return taken;
+  return sendVersion(node, earlier.signed, stored.value, quorum);
+}

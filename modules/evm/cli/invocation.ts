@@ -1,0 +1,99 @@
+/** Makes a call of a contract from the name of a function and its arguments as text, and tries it out. */
+import { valueIfAny } from '../../../client/rpc/node-faults.ts';
+import { operationOf } from '../../../client/transactions/transaction.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import type { Operation } from '../../../ledger/types/transaction.ts';
+import { bytesOf, LEDGER_ADDRESS, tokenAt } from '../rules/addresses.ts';
+import { call, callWithValue } from '../rules/call.ts';
+import { haltMessage } from '../rules/execution.ts';
+import { revertReasonOf } from '../rules/native/abi.ts';
+import type { Hex } from '../rules/port.ts';
+import type { Items } from './abi.ts';
+import { type AddressBook, readAddress, withAddresses } from './addresses.ts';
+import { ownArtifact, readArtifact } from './artifact.ts';
+
+export interface AbiOptions {
+  readonly abi?: string;
+  readonly contract?: string;
+  readonly value?: bigint;
+}
+
+export interface Invocation {
+  readonly abi: Items;
+  readonly to: Hex | null;
+  readonly data: Hex;
+  readonly value: bigint;
+  /** Those among the arguments. */
+  readonly accounts: readonly Address[];
+  decodeResult?(output: Hex): unknown;
+}
+
+/** With that of its implementation, if it is a proxy. Empty if the node knows none. */
+async function fetchPublishedAbi({ rpc }: AddressBook, address: Hex): Promise<Items> {
+  const { wellFormed } = await import('./abi.ts');
+  const known = valueIfAny(await rpc.call('sources_getNames', { addresses: [address] }));
+  if (known === null) return [];
+  const abis: Items[] = [];
+  for (const each of [address, known[0]?.implementation ?? []].flat())
+    abis.push(JSON.parse(unwrap(await rpc.call('sources_get', { address: each }))?.abi ?? '[]'));
+  return wellFormed(abis.flat());
+}
+
+export async function functionCall(
+  context: AddressBook,
+  at: string,
+  name: string,
+  given: readonly string[],
+  options: AbiOptions,
+): Promise<Invocation> {
+  const { decodeResult, ERC20, encodeCall, findFunction } = await import('./abi.ts');
+  const [to] = await readAddress(context, at);
+  const builtIn = to === LEDGER_ADDRESS ? ownArtifact('ILedger').abi : tokenAt(to) === null ? null : ERC20;
+  const ofFile = options.abi === undefined ? null : readArtifact(options.abi, options.contract).abi;
+  // A signature needs no ABI, and so no node.
+  const abi = ofFile ?? builtIn ?? (name.includes('(') ? [] : await fetchPublishedAbi(context, to));
+  const item = findFunction(abi, name, given.length);
+  const [data, accounts] = await withAddresses(context, read => encodeCall(item, given, read));
+  return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };
+}
+
+/** Returns the output of a run that is not recorded. Throws REVERTED with the decoded error, or HALTED. */
+export async function tryOut(
+  context: AddressBook,
+  { abi, to, data, value, accounts }: Invocation,
+  caller?: string,
+  gas?: Hex,
+): Promise<Hex> {
+  const { rpc } = context;
+  const [from, own] = caller === undefined ? [null, []] : await readAddress(context, caller);
+  if (to !== null && unwrap(await rpc.call('evm_getAddress', { address: to })).codeBytes === 0)
+    throw new FaultError({
+      code: 'UNKNOWN_CONTRACT',
+      message: `there is no ${tokenAt(to) === null ? `contract at ${to}` : `token ${tokenAt(to)}`}`,
+      hint: 'check the address, and that --rpc names the right network',
+    });
+  const trial = { from, to, data, value: `0x${value.toString(16)}`, gas: gas ?? null, accounts: [...own, ...accounts] };
+  const result = await rpc.call('eth_call', { call: trial, block: 'pending' });
+  if (result.ok || result.error.code !== 'EXECUTION_REVERTED') return unwrap(result) as Hex;
+  const { revertText } = await import('./abi.ts');
+  const output = result.error.data!.output as Hex;
+  const reason = revertReasonOf(bytesOf(output));
+  if (reason !== null && result.error.message === haltMessage(reason))
+    throw new FaultError({
+      code: 'HALTED',
+      message: `the contract halts: ${reason}`,
+      hint: 'if it runs out of gas, look for an endless loop, divide the work, or vote for a higher contracts.gasMax',
+    });
+  throw new FaultError({
+    code: 'REVERTED',
+    message: `the contract reverts with ${revertText(abi, output)}`,
+    hint: output === '0x' ? 'check that it has that function; nothing was sent' : 'nothing was sent',
+    data: { output },
+  });
+}
+
+export function callOperation({ to, data, value }: Invocation): Operation {
+  const fields = { to, data: bytesOf(data.toLowerCase() as Hex) };
+  return value === 0n ? operationOf(call, fields) : operationOf(callWithValue, { ...fields, value });
+}
