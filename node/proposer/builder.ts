@@ -120,7 +120,8 @@ export function createBuilder(ports: BuilderPorts): Builder {
       onDone(built, durationMs) {
         if (built === null) return answerBuilt(job, null);
         const { block } = built;
-        if (since < emptyFrom && block.transactions.length === 0 && pool.oldestWaitingSince() !== null)
+        // A miner must not wait: its pool keeps what is not final yet, and its job may be renewed before `emptyFrom`.
+        if (!work && since < emptyFrom && block.transactions.length === 0 && pool.oldestWaitingSince() !== null)
           return retry(effect, emptyFrom, mayFindMore);
         ports.executed(block.id, durationMs);
         budget.built(block.header.height, since, isFull);
