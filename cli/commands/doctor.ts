@@ -54,7 +54,7 @@ async function examine(home: string, others: readonly string[], credentials: Cre
   if (config === null) return findings;
   const access = await examineAccess(home, config);
   const own = access.some(({ state }) => state === 'fault') ? null : await ownNode(home, config, credentials);
-  const node = keys && genesis && own ? await examineNode(home, config, keys.nodeKey, genesis, own) : [];
+  const node = keys && genesis && own ? await examineNode(home, config, keys.nodeKey, own) : [];
   const stopped = runningPid(home) === null ? keys : null;
   const compared = genesis ? await Promise.all(others.map(url => compareWithNode(url, genesis, stopped))) : [];
   // The ledger knows better than the genesis file which keys are new.

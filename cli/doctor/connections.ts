@@ -29,13 +29,7 @@ const clientFor = (node: RpcOptions) =>
   unlessDown(rpcClient({ ...node, timeoutMs: ANSWER_TIMEOUT_MS, consistency: 'local' }));
 
 /** Checks the health of a running node. If the node is stopped, checks whether its ports are free. */
-export async function examineNode(
-  home: string,
-  config: Config,
-  nodeKey: SecretKey,
-  genesis: Genesis,
-  own: OwnNode,
-): Promise<Finding[]> {
+export async function examineNode(home: string, config: Config, nodeKey: SecretKey, own: OwnNode): Promise<Finding[]> {
   const { url } = own;
   const rpc = clientFor(own);
   const info = await rpc.call('node_getInfo', {});
@@ -60,8 +54,9 @@ export async function examineNode(
     return [
       ports,
       judgeHealth(url, await readiness(url, own.fetch)),
-      ...judgeClock(info.value, genesis),
-      ...(status.ok ? judgeLedgerTime(status.value, now, genesis) : []),
+      ...(status.ok
+        ? [...judgeClock(info.value, status.value.driftMs), ...judgeLedgerTime(status.value, now)]
+        : [warning('clock', status.error)]),
       ...(await examineValidators(rpc, info.value)),
     ];
   }
@@ -198,7 +193,7 @@ export async function compareWithNode(address: string, genesis: Genesis, stopped
   if (difference !== null) return [difference];
   // The other node may be too busy for these calls. That must not hide what the other checks have found.
   const keys = stopped ? await examineStoppedKeys(rpc, stopped).catch(error => [warning('keys', faultOf(error))]) : [];
-  return [compareClock(url, status.value, [began, ended], genesis), ...keys];
+  return [compareClock(url, status.value, [began, ended]), ...keys];
 }
 
 /** Returns how the network of another node differs from that of this home; null if it is the same. */

@@ -60,8 +60,7 @@ it.each([
   [400, ['ok null']],
   [null, []],
 ])('judges the clock of a running node that is %s ms ahead as %j', (clockAheadMs, expected) => {
-  const genesis = { consensus: { params: { driftMs: 500 } } } as unknown as Genesis;
-  expect(judgeClock({ clockAheadMs }, genesis).map(({ state, code }) => `${state} ${code}`)).toEqual(expected);
+  expect(judgeClock({ clockAheadMs }, 500).map(({ state, code }) => `${state} ${code}`)).toEqual(expected);
 });
 
 it.each([
@@ -72,7 +71,7 @@ it.each([
 ])('compares the clock with a node that %s', (_what, blockMs, nextBlockMs, code) => {
   const at = Date.UTC(2026, 0, 1);
   const status = { time: new Date(at + blockMs).toISOString(), now: new Date(at + nextBlockMs).toISOString() };
-  expect(compareClock('http://north', status, [at, at], readGenesis()).code).toBe(code);
+  expect(compareClock('http://north', { ...status, driftMs: 500 }, [at, at]).code).toBe(code);
 });
 
 it.each([
@@ -96,7 +95,7 @@ it.each([
   expect(judgeHealth('http://north', { reasons, codes, blocksBehind: 0 }).hint).toMatch(expected);
 });
 
-it('reports the clock of another node even if that node refuses to say more about the keys', async () => {
+it('judges the clock by the drift in force, even if the other node refuses to say more about the keys', async () => {
   const genesis = readGenesis();
   const server = createServer(async (request, response) => {
     const { id, method } = JSON.parse(Buffer.concat(await request.toArray()).toString());
@@ -104,7 +103,9 @@ it('reports the clock of another node even if that node refuses to say more abou
       chainId: genesis.chainId,
       genesisId: genesisId(genesis),
       successions: [],
-      now: new Date(),
+      // Genesis allows half a second.
+      now: new Date(Date.now() + 30_000),
+      driftMs: 60_000,
       finalHeight: 0,
       limits: {},
     };
