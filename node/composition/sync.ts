@@ -88,7 +88,7 @@ function watchClaims(
 
 export function setUpSync(ports: AgreementPorts, { network, outages, finality, engine, timer }: SyncParts): Syncing {
   const { chain, log, fatal } = ports;
-  const { rule, params, limits } = ports.inForce;
+  const { rule, params, limitsAbove } = ports.inForce;
   const { networkHeight, forkDetector } = watchClaims(ports, network);
   const shouldLog = createLogThrottle();
   const importBlock = createBlockImport({
@@ -116,7 +116,7 @@ export function setUpSync(ports: AgreementPorts, { network, outages, finality, e
   const blockSync = createSyncClient({
     peers: () => network.peers().map(peer => peer.key),
     memberOf: peer => memberOfNode(chain.final.senders, chain.final.tree, peer),
-    limits,
+    limitsAbove,
     request: network.request,
     height: () => chain.final.header.height,
     apply,

@@ -5,7 +5,6 @@
  */
 
 import type { Chain } from '../../ledger/chain.ts';
-import { HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { byteViews, decode, decodeTrusted, encode, struct, type TypeOf, union } from '../../ledger/types/codec.ts';
@@ -70,7 +69,7 @@ function createBlockReceiver(
   onImport: (height: Height | null) => void,
 ) {
   // A node that is behind does not know the limits of the block.
-  const decoder = expectedCertifiedBlock(HIGHEST_BLOCK_LIMITS, () => true);
+  const decoder = expectedCertifiedBlock(() => true);
   let previous: Promise<unknown> = Promise.resolve();
 
   async function apply(bytes: Bytes, from: PublicKey): Promise<Verdict> {

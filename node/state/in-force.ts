@@ -4,6 +4,7 @@ import type { Chain } from '../../ledger/chain.ts';
 import { configAfter } from '../../ledger/chain-config.ts';
 import type { ChainConfig, Limits } from '../../ledger/module/operation.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
+import type { BlockId } from '../../ledger/types/ids.ts';
 
 /**
  * What applies to the block above the head. Votes change it while the node runs, and these objects follow. So keep an
@@ -15,6 +16,11 @@ export interface InForce {
   readonly rule: CertificateRule | null;
   readonly params: Params;
   readonly limits: Limits;
+  /**
+   * Returns the limits for a child of any block; null if its state is not known. Under `pow` and `raft`, a node needs
+   * blocks whose parent is not its head.
+   */
+  limitsAbove(parent: BlockId): Limits | null;
 }
 
 /** Returns an object whose fields are always those of `current()`. */
@@ -24,7 +30,7 @@ function following<T extends object>(current: () => T): T {
   return Object.defineProperties({} as T, Object.fromEntries(getters));
 }
 
-export function inForceOn(chain: Pick<Chain, 'rules' | 'head'>): InForce {
+export function inForceOn(chain: Pick<Chain, 'rules' | 'head' | 'stateOf'>): InForce {
   const config = (): ChainConfig => configAfter(chain.rules, chain.head);
   const spec = (): CoreSpec => engines.get(config().engine)!.spec;
   return {
@@ -32,5 +38,9 @@ export function inForceOn(chain: Pick<Chain, 'rules' | 'head'>): InForce {
     rule: spec().certificate && following(() => spec().certificate!),
     params: following(() => config().consensus),
     limits: following(() => config().limits),
+    limitsAbove(parent) {
+      const state = chain.stateOf(parent);
+      return state && configAfter(chain.rules, state).limits;
+    },
   };
 }

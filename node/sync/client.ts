@@ -2,7 +2,7 @@
  * Hosts the block sync state machine (`sync.ts`) in a node: performs its effects with real requests and timers and the
  * real ledger.
  */
-import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
@@ -12,7 +12,7 @@ import type { OnBytes, RequestFailure } from '../network/requests.ts';
 import { type CertifiedBlock, type SyncQuestion, syncQuestion } from './messages.ts';
 import type { MemberOf } from './peer-scores.ts';
 import { SYNC_FRAME_TIMEOUT_MS } from './request.ts';
-import type { ApplyVerdict, RequestId, SyncEffect, SyncEvent } from './state.ts';
+import type { ApplyVerdict, LimitsAbove, RequestId, SyncEffect, SyncEvent } from './state.ts';
 import { createSync } from './sync.ts';
 
 type EffectOf<Type extends SyncEffect['type']> = Extract<SyncEffect, { type: Type }>;
@@ -21,8 +21,8 @@ export interface SyncClientOptions {
   /** The connected peers. */
   peers(): readonly PublicKey[];
   readonly memberOf: MemberOf;
-  /** A block that exceeds them is neither applied nor found. */
-  readonly limits: BlockLimits;
+  /** A block that exceeds them is not found. */
+  readonly limitsAbove: LimitsAbove;
   readonly request: Network['request'];
   /** The final height of this node's ledger. */
   height(): Height;
@@ -79,7 +79,7 @@ interface PendingResponse {
 
 export function createSyncClient(options: SyncClientOptions): SyncClient {
   const { peers, request, height, apply, fatal } = options;
-  const sync = createSync(options.memberOf, options.limits);
+  const sync = createSync(options.memberOf, options.limitsAbove);
   const responses = new Map<RequestId, PendingResponse>();
   const fetches = new Map<BlockId, PromiseWithResolvers<readonly IdentifiedBlock[]>>();
   const events: SyncEvent[] = [];

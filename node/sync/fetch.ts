@@ -1,7 +1,7 @@
 /** Fetches single blocks by id, or a block with its ancestors. The number of concurrent fetches is bounded. */
 import { blockId } from '../../ledger/crypto/ids.ts';
 import { identifyBlock } from '../../ledger/transactions-root.ts';
-import type { BlockLimits, IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { BlockId, Millis, PublicKey } from '../../ledger/types/ids.ts';
@@ -9,7 +9,7 @@ import type { Reader } from '../../ledger/types/reader.ts';
 import type { RequestFailure } from '../network/requests.ts';
 import { expectedCertifiedBlock, OVERSIZED } from './messages.ts';
 import { availablePeers, cancel, dueAt, failureOutcome, type Outcome, recordOutcome, startRequest } from './request.ts';
-import type { Fetch, PendingRequest, SyncEvent, SyncState } from './state.ts';
+import type { Fetch, LimitsAbove, PendingRequest, SyncEvent, SyncState } from './state.ts';
 
 /**
  * A single block is also requested from a second peer once the first has been silent for this long; the wait doubles
@@ -85,9 +85,12 @@ function finish(state: SyncState, id: BlockId, blocks: readonly IdentifiedBlock[
 const nextId = ({ id }: Fetch, blocks: readonly IdentifiedBlock[]): BlockId => blocks.at(-1)?.header.parent ?? id;
 
 /** Reads a response. Returns its blocks up to the first that is refused, and the reason; null if none is refused. */
-function readBlocks(fetch: Fetch, limits: BlockLimits, bytes: Bytes) {
+function readBlocks(fetch: Fetch, limitsAbove: LimitsAbove, bytes: Bytes) {
   const blocks: IdentifiedBlock[] = [];
-  const next = expectedCertifiedBlock(limits, header => blockId(header) === nextId(fetch, blocks));
+  const next = expectedCertifiedBlock(
+    header => blockId(header) === nextId(fetch, blocks),
+    header => limitsAbove(header.parent),
+  );
   function read(reader: Reader): void {
     do {
       const identified = identifyBlock(next.read(reader).block);
@@ -99,15 +102,17 @@ function readBlocks(fetch: Fetch, limits: BlockLimits, bytes: Bytes) {
 }
 
 export function handleFetchFrame(state: SyncState, fetch: Fetch, request: PendingRequest, bytes: Bytes): void {
-  const { blocks, refusal } = readBlocks(fetch, state.limits, bytes);
+  const { blocks, refusal } = readBlocks(fetch, state.limitsAbove, bytes);
   if (refusal === null) {
     for (const pending of fetch.requests) {
       cancel(state, pending);
       state.peerScores.recordLatency(pending.peer, state.view.now - pending.waitingSince!);
     }
     // An id determines the body. So if that is within the limits, a larger one was forged.
-    for (const [peer, id] of fetch.oversized)
-      if (blocks.some(block => block.id === id)) recordOutcome(state, peer, 'lied');
+    for (const [peer, id] of fetch.oversized) {
+      const block = blocks.find(each => each.id === id);
+      if (block && state.limitsAbove(block.header.parent) !== null) recordOutcome(state, peer, 'lied');
+    }
     finish(state, fetch.id, blocks);
     return;
   }

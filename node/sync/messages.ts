@@ -2,7 +2,13 @@
 import { packOutlined } from '../../ledger/crypto/ids.ts';
 import { CHUNKS_MAX, type ChunkEntries } from '../../ledger/state/outline.ts';
 import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
-import { BLOCK_TRANSACTIONS_MAX, type Block, type BlockLimits, block } from '../../ledger/types/block.ts';
+import {
+  BLOCK_TRANSACTIONS_MAX,
+  type Block,
+  type BlockLimits,
+  block,
+  HIGHEST_BLOCK_LIMITS,
+} from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
 import {
@@ -53,13 +59,16 @@ export const OVERSIZED = 'the block exceeds the limits';
 /**
  * Reads a block from a peer. Gives up as soon as the header is not the expected one or a limit is exceeded. The
  * transactions are packed: decoded, empty operations would take thirty times their size in memory. No part of the
- * block refers to the frame.
+ * block refers to the frame. Where `limitsOf` returns null, the limits of the wire format apply.
  */
-export const expectedBlock = (limits: BlockLimits, isExpected: (header: Header) => boolean): Decoder<Block> => ({
+export const expectedBlock = (
+  isExpected: (header: Header) => boolean,
+  limitsOf: (header: Header) => BlockLimits | null = () => null,
+): Decoder<Block> => ({
   read(reader) {
     const first = header.read(reader);
     if (!isExpected(first)) reader.fail('not the expected block');
-    return { header: first, transactions: readPacked(reader, limits) };
+    return { header: first, transactions: readPacked(reader, limitsOf(first) ?? HIGHEST_BLOCK_LIMITS) };
   },
 });
 

@@ -13,7 +13,6 @@
  */
 
 import { assert } from '../../ledger/types/assert.ts';
-import { HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
@@ -187,7 +186,7 @@ export function handleRangeBytes(
 export function handleRangeFrame(state: SyncState, range: Range, bytes: Bytes): void {
   stopWaiting(state, range.request);
   // A block of the range may raise the limits for those after it.
-  const next = expectedCertifiedBlock(HIGHEST_BLOCK_LIMITS, ({ height }) => height === nextHeight(range));
+  const next = expectedCertifiedBlock(({ height }) => height === nextHeight(range));
   const decoded = range.delivered < range.count ? decode(next, bytes) : null;
   if (!decoded?.ok) {
     close(state, range, 'lied');

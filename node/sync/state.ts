@@ -134,9 +134,12 @@ export interface Fetch {
   requests: readonly PendingRequest[];
 }
 
+/** Returns the limits for a child of this block; null if this node does not know the block's state. */
+export type LimitsAbove = (parent: BlockId) => BlockLimits | null;
+
 export interface SyncState {
   readonly memberOf: MemberOf;
-  readonly limits: BlockLimits;
+  readonly limitsAbove: LimitsAbove;
   readonly peerScores: PeerScores;
   /** The height that each peer claims to be at. */
   readonly claimedHeights: Map<PublicKey, Height>;

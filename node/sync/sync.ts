@@ -10,7 +10,6 @@
  *
  * Events of a request that has ended or was cancelled are ignored.
  */
-import { type BlockLimits, HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import { expireFetches, fetchBlocks, fetchDueAt, handleFetchEnd, handleFetchFrame, stopFetches } from './fetch.ts';
 import { createPeerScores, type MemberOf } from './peer-scores.ts';
@@ -27,7 +26,7 @@ import {
   targetOf,
 } from './range.ts';
 import { recordReceived } from './request.ts';
-import type { RequestId, SyncEffect, SyncEvent, SyncState, SyncView } from './state.ts';
+import type { LimitsAbove, RequestId, SyncEffect, SyncEvent, SyncState, SyncView } from './state.ts';
 
 export interface Sync {
   /** Handles one event. Never throws because of data from a peer. */
@@ -36,9 +35,9 @@ export interface Sync {
   target(height: Height): Height | null;
 }
 
-export function createSync(memberOf: MemberOf, limits: BlockLimits = HIGHEST_BLOCK_LIMITS): Sync {
+export function createSync(memberOf: MemberOf, limitsAbove: LimitsAbove = () => null): Sync {
   const state: SyncState = {
-    limits,
+    limitsAbove,
     memberOf,
     peerScores: createPeerScores(memberOf),
     claimedHeights: new Map(),

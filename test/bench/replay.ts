@@ -39,7 +39,7 @@ export async function executionLimit(
     let spentMs = 0;
     for (let height = 1; height <= store.final!.height; height++) {
       const frame = certifiedBlockBytes(store.blockBytes(height)!, store.certificate(height));
-      const next = expectedCertifiedBlock(chain.rules.limits, header => header.height === height);
+      const next = expectedCertifiedBlock(header => header.height === height);
       const start = performance.now();
       const decoded = decode(next, frame);
       if (!decoded.ok) throw new Error(`block ${height} does not decode: ${decoded.error.reason}`);

@@ -19,7 +19,7 @@ import { type Genesis, genesis } from '../../ledger/genesis/genesis.ts';
 import { ROLES } from '../../ledger/module/operation.ts';
 import { bundle, workBundle } from '../../ledger/proof/bundle.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
-import { block, HIGHEST_BLOCK_LIMITS } from '../../ledger/types/block.ts';
+import { block } from '../../ledger/types/block.ts';
 import { type Bytes, EMPTY, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import { certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode, encode } from '../../ledger/types/codec.ts';
@@ -275,7 +275,7 @@ describe('decoding', () => {
   });
 
   it('reads the blocks of peers like the simple version', () => {
-    const packing = expectedCertifiedBlock(HIGHEST_BLOCK_LIMITS, () => true);
+    const packing = expectedCertifiedBlock(() => true);
     let accepted = 0;
     for (const bytes of hostileInputs('packed blocks', CODECS['sync answer']![1], allSamples)) {
       const packed = decode(packing, bytes);

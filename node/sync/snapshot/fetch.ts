@@ -412,7 +412,7 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
     const count = Math.min(SNAPSHOT_BODIES_MAX, target.height - at + 1);
     const before = at;
     const isNext = (header: Header): boolean => at <= target.height && blockId(header) === stage.header(at)?.id;
-    const next = expectedBlock(limits, isNext);
+    const next = expectedBlock(isNext, () => limits);
     await ask(ports, peer, { type: 'bodies', from: at, count }, next, async body => {
       const identified = identifyBlock(body);
       if (!identified.ok) throw new PeerFailure('lied', 'bodies');

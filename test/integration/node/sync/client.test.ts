@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
-import { type Block, HIGHEST_BLOCK_LIMITS } from '../../../../ledger/types/block.ts';
+import type { Block } from '../../../../ledger/types/block.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import { err, ok, type Result } from '../../../../ledger/types/errors.ts';
@@ -103,7 +103,7 @@ function startSync(answers: Record<string, Answer>, options: Partial<SyncClientO
   const sync = createSyncClient({
     peers: () => [...names.keys()],
     memberOf: peer => peer,
-    limits: HIGHEST_BLOCK_LIMITS,
+    limitsAbove: () => null,
     request(node, question, signal) {
       askedPeers.push(names.get(node)!);
       return answers[names.get(node)!]!(question, signal);
@@ -403,7 +403,7 @@ describe('over the network', () => {
     const sync = createSyncClient({
       peers: () => client.network.peers().map(peer => peer.key),
       memberOf: peer => peer,
-      limits: HIGHEST_BLOCK_LIMITS,
+      limitsAbove: () => null,
       request(...request) {
         requestedAt.push(state.head.header.height);
         return client.network.request(...request);

@@ -28,8 +28,11 @@ const blocksIn = (effect: SyncEffect): readonly Block[] =>
   effect.type === 'apply' ? [effect.block.block] : effect.type === 'found' ? effect.blocks : [];
 
 /** Answers the request that `event` causes with a block. Overwrites the frame afterwards. */
-function answer(event: SyncEvent, limits = LIMITS, header = HEADER) {
-  const sync = createSync(peer => peer, limits);
+function answer(event: SyncEvent, limits: BlockLimits | null = LIMITS, header = HEADER) {
+  const sync = createSync(
+    peer => peer,
+    parent => (parent === header.parent ? limits : null),
+  );
   const view = { now: 0, height: 0, peers: [PEER] };
   const { request } = sync.step(view, event).find(each => each.type === 'ask')!;
   const bytes = encode(certifiedBlock, { block: { header, transactions: TRANSACTIONS }, certificate: null }).slice();
@@ -60,11 +63,15 @@ describe.each([
   });
 });
 
-describe('the limits in force', () => {
+describe('the limits above the parent', () => {
   const names = Object.keys(LIMITS) as (keyof BlockLimits)[];
 
   it.each(names)('refuse a fetched block above %s', name => {
     expect(answer(WANTED, { ...LIMITS, [name]: LIMITS[name] - 1 })).toEqual({ blocks: [], isBlamed: false });
+  });
+
+  it('are left to the ledger if the parent is not known', () => {
+    expect(answer(WANTED, null).blocks).toHaveLength(1);
   });
 
   it('end the reading of a fetched block as soon as it exceeds one', () => {
@@ -94,9 +101,11 @@ describe('a peer that answers a fetch with an oversized block', () => {
     header: { ...HEADER, height: 2, parent: blockId(header) },
   });
 
+  const limitsAbove = vi.fn<() => BlockLimits | null>(() => LIMITS);
+
   /** Two peers answer a fetch in turn. Returns those that are blamed, and the one that the next fetch asks first. */
   function fetchFrom(...responses: readonly (readonly Block[])[]) {
-    const sync = createSync(peer => peer, LIMITS);
+    const sync = createSync(peer => peer, limitsAbove);
     const view = { now: 0, height: 0, peers: [PEER, OTHER] };
     const asked = responses[0]!;
     const wanted: SyncEvent = { type: 'wanted', id: blockId(asked[0]!.header), from: [PEER], count: asked.length };
@@ -120,6 +129,12 @@ describe('a peer that answers a fetch with an oversized block', () => {
     ['a branch with that block', [childOf(valid)]],
   ])('is banned when another peer delivers %s within the limits', (_, above) => {
     expect(fetchFrom([...above, padded], [...above, valid])).toEqual({ blamed: [[PEER, 'lied']], next: OTHER });
+  });
+
+  it('is not banned if another peer delivers the same block once its limits are no longer known', () => {
+    onTestFinished(() => void limitsAbove.mockReset());
+    limitsAbove.mockReturnValueOnce(LIMITS).mockReturnValue(null);
+    expect(fetchFrom([oversized], [oversized]).blamed).toEqual([]);
   });
 
   it('is not banned if the block really is oversized, even if another peer delivers its child', () => {
