@@ -1,21 +1,14 @@
 #!/usr/bin/env node
 // Use no recent JavaScript features in this file: an old Node must be able to run it and say which version is needed.
-import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import module from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
-import { isatty } from 'node:tty';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** Older ones hash numeric texts predictably: parsing one event with chosen names would take seconds. */
-const NODE_NEEDED = '24.14.1';
-/** Shells report a command that was ended by a signal with this exit code plus the number of the signal. */
-const SIGNAL_EXIT_CODE = 128;
+const NODE_NEEDED = 26;
 /** The number of helper threads that V8 uses by default. */
 const V8_THREADS_MAX = 4;
-/** Node has this function since version 18.14. */
-const CORES = os.availableParallelism ? os.availableParallelism() : 1;
 
 /**
  * Flags that keep the memory of a node close to the size of its live data: the old generation about doubles before it
@@ -24,7 +17,7 @@ const CORES = os.availableParallelism ? os.availableParallelism() : 1;
  *
  * Semi-spaces of 64 MB take some 50 MB more than those of 32 MB, and a twentieth less time for a transfer.
  */
-const NODE_FLAGS = [
+const nodeFlags = () => [
   '--max-semi-space-size=64',
   // Percent. V8 starts concurrent marking once the heap can grow by less than the size of the young generation; if it
   // started later, the program would pause until marking is complete. With a lower value the heap could never grow by
@@ -38,7 +31,7 @@ const NODE_FLAGS = [
   '--invocation-count-for-maglev=100',
   // Give the garbage collector and the compiler half of the cores, and leave the rest for work that clients and other
   // nodes wait for.
-  `--v8-pool-size=${Math.max(1, Math.min(V8_THREADS_MAX, Math.floor(CORES / 2)))}`,
+  `--v8-pool-size=${Math.max(1, Math.min(V8_THREADS_MAX, Math.floor(os.availableParallelism() / 2)))}`,
 ];
 
 /** They work through whole ledgers, and get those flags. */
@@ -70,12 +63,6 @@ const SOURCES = [
 const CHECKOUT_COMMANDS = ['bench', 'simulate'];
 /** With these options run the sources, so that a debugger or profiler shows them. */
 const DEBUG_OPTIONS = /--(inspect|prof|cpu-prof|heap-prof)/;
-
-function isOlder(version, needed) {
-  const parts = version.split('.');
-  const differences = needed.split('.').map((part, i) => Number.parseInt(parts[i], 10) - Number(part));
-  return differences.find(difference => difference !== 0) < 0;
-}
 
 /** Prefers the bundle, which starts sooner. In a checkout it may be missing, or older than its sources. */
 function programPath() {
@@ -127,65 +114,16 @@ function isOwn(folder) {
   return process.platform === 'win32' || (uid === process.geteuid() && (mode & 0o022) === 0);
 }
 
-/**
- * Returns the Node of the optional dependency for this platform; null if it is not installed, too old, or does not run
- * here. The package `node` would choose among these in an install script, which npm blocks from version 12 on.
- */
-function pinnedNode() {
-  try {
-    const require = module.createRequire(import.meta.url);
-    const platform = `-${process.platform.replace('win32', 'win')}-${process.arch}`;
-    const name = Object.keys(require('../package.json').optionalDependencies).find(each => each.endsWith(platform));
-    const manifest = require.resolve(`${name}/package.json`);
-    const binary = path.join(path.dirname(manifest), require(manifest).bin.node);
-    // It must never start itself again and again.
-    if (realpathSync(binary) === process.execPath) return null;
-    const { status, stdout } = spawnSync(binary, ['--version'], { encoding: 'utf8' });
-    return status === 0 && !isOlder(stdout.slice(1), NODE_NEEDED) ? binary : null;
-  } catch {
-    return null;
-  }
-}
-
-/** Runs this command line with another Node, and ends as that does. */
-function runWith(node) {
-  const args = [...process.execArgv, ...process.argv.slice(1)];
-  if (process.execve && process.platform !== 'win32') process.execve(node, [node, ...args], process.env);
-  const child = spawn(node, args, { stdio: 'inherit' });
-  // SIGKILL cannot be forwarded. This is `killWithParent` of client/watchdog.ts, which an old Node cannot import.
-  const watchdog = spawn('sh', ['-c', `read _ || kill -s KILL ${child.pid}`], {
-    detached: true,
-    stdio: ['pipe', 'ignore', 'ignore'],
-    windowsHide: true,
-  }).on('error', () => {});
-  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
-  function forward(signal) {
-    // A terminal sends Ctrl-C to the child as well, and a second one would cut its clean-up short.
-    if (signal !== 'SIGINT' || ![0, 1, 2].some(isatty)) child.kill(signal);
-  }
-  for (const name of signals) process.on(name, forward);
-  child.on('exit', (code, signal) => {
-    watchdog.kill('SIGKILL');
-    for (const name of signals) process.off(name, forward);
-    process.exitCode = signal === null ? code : SIGNAL_EXIT_CODE + os.constants.signals[signal];
-    if (signal !== null) process.kill(process.pid, signal);
-  });
-}
-
 function fail(text) {
   process.stderr.write(`error: ${text}\n`);
   process.exitCode = 1;
 }
 
-if (isOlder(process.versions.node, NODE_NEEDED)) {
-  const node = pinnedNode();
-  if (node !== null) runWith(node);
-  else
-    fail(
-      `NODE_TOO_OLD: this is Node ${process.versions.node}, and quorate needs Node ${NODE_NEEDED} or newer; ` +
-        'install a newer one from nodejs.org, ' +
-        'or install quorate again without --omit=optional, which brings its own',
-    );
+if (Number.parseInt(process.versions.node, 10) < NODE_NEEDED) {
+  fail(
+    `NODE_TOO_OLD: this is Node ${process.versions.node}, and quorate needs Node ${NODE_NEEDED} or newer; ` +
+      'install it from nodejs.org',
+  );
 } else if (!existsSync(SOURCE) && !existsSync(BUILT)) {
   fail('NOT_BUILT: this package was packed without its program; pack or install it again without --ignore-scripts');
 } else {
@@ -194,7 +132,7 @@ if (isOlder(process.versions.node, NODE_NEEDED)) {
   // The size of the young generation is fixed when a process starts. So replace this process with one that has the
   // flags; the process id stays the same.
   if (holdsLedger && process.execArgv.length === 0 && process.platform !== 'win32')
-    process.execve(process.execPath, [process.execPath, ...NODE_FLAGS, ...process.argv.slice(1)], {
+    process.execve(process.execPath, [process.execPath, ...nodeFlags(), ...process.argv.slice(1)], {
       ...NODE_ENVIRONMENT,
       ...process.env,
     });

@@ -57,7 +57,7 @@ export function bestBlock(tree: ForkTree, counts: (id: BlockId) => boolean): Tre
  */
 export function path(tree: ForkTree, from: BlockId, to: BlockId): readonly TreeBlock[] | null {
   const branch: TreeBlock[] = [];
-  for (let at = to; at !== from; ) {
+  for (let at = to; at !== from;) {
     const block = tree.blocks.get(at);
     if (block === undefined || at === tree.root.id) return null;
     branch.push(block);

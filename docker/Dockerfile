@@ -1,5 +1,5 @@
 # The image of a node. Build it with: docker build -f docker/Dockerfile -t quorate:0.3.0 .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /source
 COPY package.json package-lock.json .npmrc ./
 COPY scripts/prepare.js scripts/
@@ -7,7 +7,7 @@ RUN npm ci
 COPY . .
 RUN npm run build
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /source/dist /quorate
 RUN ln --symbolic /quorate/cli/quorate.js /usr/local/bin/quorate
 # A new volume gets the owner of the directory on which it is mounted.

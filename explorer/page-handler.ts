@@ -80,7 +80,7 @@ export async function withinRateLimit<T>(
 export async function* everyPage<T>(
   fetchPage: (cursor: string | undefined) => Promise<Result<Listed<T>, Fault>>,
 ): AsyncGenerator<Result<readonly T[], Fault>, void> {
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const after = cursor;
     const page = await withinRateLimit(() => fetchPage(after));
     if (!page.ok) return yield page;

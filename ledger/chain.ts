@@ -101,7 +101,7 @@ export function createChain(rules: Rules, start: BlockState): Chain {
   /** Returns the candidates from the final block, exclusive, to `id`, in order of height. */
   function branch(id: BlockId): Candidate[] {
     const blocks: Candidate[] = [];
-    for (let at = id; at !== final.id; ) {
+    for (let at = id; at !== final.id;) {
       const candidate = candidates.get(at);
       assert(candidate, 'branch does not descend from the final block');
       blocks.push(candidate);

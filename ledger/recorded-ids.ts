@@ -149,7 +149,7 @@ export function createRecordedIds(store = keepInMemory, chunkIds = CHUNK_IDS): R
 
   function timeAt(position: number): Millis {
     let low = 0;
-    for (let high = runs.length; high - low > 1; ) {
+    for (let high = runs.length; high - low > 1;) {
       const middle = (low + high) >>> 1;
       if (runs[middle]!.start <= position) low = middle;
       else high = middle;

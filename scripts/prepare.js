@@ -1,5 +1,5 @@
-// npm runs this before it packs a checkout, also for an installation from git. It is JavaScript, because the Node that
-// runs compile.ts may not be installed yet.
+// npm runs this before it packs a checkout, also for an installation from git. It is JavaScript, because Node strips no
+// types below node_modules.
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ const { env } = process;
 const has = path => existsSync(join(ROOT, path));
 
 function run(command) {
-  // The shell finds the pinned Node, because npm puts node_modules/.bin first on the path. npm's stdout stays its own.
+  // npm's stdout stays its own.
   const { status } = spawnSync(command, { cwd: ROOT, shell: true, stdio: ['ignore', process.stderr, process.stderr] });
   if (status !== 0) process.exit(1);
 }
@@ -30,10 +30,6 @@ const isWorkInCheckout =
 
 /** These undo the options that are inherited from the command that runs this script. */
 const IN_CHECKOUT = '--global=false --location=project --dry-run=false';
-
-// When npm 10 skips the Node of another platform, it also deletes the link to the Node of this one.
-if (has('scripts/compile.ts') && has('node_modules/rolldown') && !has('node_modules/.bin/node'))
-  run(`npm rebuild ${IN_CHECKOUT} --ignore-scripts`);
 
 if (has('scripts/compile.ts') && !isWorkInCheckout) {
   // npm sets the first variable while it prepares its temporary clone of a git repository.

@@ -29,7 +29,7 @@ export function readAtMost(path: string, bytesMax: number): Bytes | null {
     try {
       const parts: Bytes[] = [];
       const part = new Uint8Array(PART_BYTES);
-      for (let length = 0; length <= bytesMax; ) {
+      for (let length = 0; length <= bytesMax;) {
         const read = readSync(file, part);
         if (read === 0) return Buffer.concat(parts);
         parts.push(part.slice(0, read));

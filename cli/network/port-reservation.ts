@@ -53,7 +53,7 @@ function advance(counter: string, count: number): number | null {
 /** Where the last write has ended. Node has no `lseek`, so this counts what others have appended since. */
 function positionIn(file: number): number {
   const buffer = new Uint8Array(4_096);
-  for (let appended = 0; ; ) {
+  for (let appended = 0; ;) {
     const { size } = fstatSync(file);
     const read = readSync(file, buffer);
     if (read === 0) return size - appended;

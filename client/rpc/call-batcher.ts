@@ -3,7 +3,6 @@
  * much as a small call (docs/decisions/client.md). While no request is under way, calls are sent
  * at once.
  */
-import { deferred } from './deferred.ts';
 import type { Post, Reply } from './http-post.ts';
 import { objectOf } from './untrusted-json.ts';
 
@@ -62,7 +61,7 @@ export class Batcher {
   /** Like {@link Post}, for one call. A call whose `signal` is aborted before its batch leaves is not sent. */
   async call(call: UnnumberedCall, signal: AbortSignal): Promise<Reply> {
     signal.throwIfAborted();
-    const waiter: Waiter = { call, request: null, ...deferred<Reply>() };
+    const waiter: Waiter = { call, request: null, ...Promise.withResolvers<Reply>() };
     const onAbort = () => this.#cancel(waiter, signal.reason);
     signal.addEventListener('abort', onAbort);
     this.#queue.add(waiter);

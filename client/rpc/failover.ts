@@ -64,7 +64,7 @@ export function createFailover<N>(nodes: readonly N[]) {
 
     /** A silent node would use up the time for retries, long after the others have recovered. */
     async function askRecovering(): Promise<Result<T, Fault>> {
-      for (let retries = 0; ; ) {
+      for (let retries = 0; ;) {
         const due = [...recovering];
         recovering.clear();
         if (due[0]) call.onRetry?.(due[0][1]);

@@ -99,7 +99,7 @@ export async function* subscribe<T extends keyof Topics>(
   let lastServedAt = performance.now();
   /** Failed attempts since then. */
   let failedAttempts = 0;
-  for (let attempt = 0; ; ) {
+  for (let attempt = 0; ;) {
     const fault = yield* listen<T>(nodes[attempt % nodes.length]!, topic, state, options);
     if (state.isServed) {
       lastServedAt = performance.now();

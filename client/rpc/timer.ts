@@ -54,7 +54,7 @@ interface Deadline {
 
 /**
  * Creates a signal that is aborted after `ms`, or with any of `sources`. `AbortSignal.timeout` would keep finished work
- * in memory until its time is up, and the `AbortSignal.any` of Node 24.9 for as long as a source lives.
+ * in memory until its time is up.
  */
 export function createDeadline(ms: number, ...sources: readonly (AbortSignal | undefined)[]): Deadline {
   const controller = new AbortController();

@@ -4,7 +4,6 @@ import { assert } from '../../ledger/types/assert.ts';
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../api.ts';
-import { deferred } from '../rpc/deferred.ts';
 import { faultOf } from '../rpc/node-faults.ts';
 import type { Rpc } from '../rpc/rpc.ts';
 import { pause, withTimeout } from '../rpc/timer.ts';
@@ -69,7 +68,7 @@ export async function submitMany(
   signal?.throwIfAborted();
   const counts = { succeeded: 0, failed: 0, refused: 0 };
   const submission = new AbortController();
-  const abandoned = deferred<never>();
+  const abandoned = Promise.withResolvers<never>();
   /** One for each batch: in older versions of Node, a signal grows with every call that uses it. */
   const inFlight = new Set<AbortController>();
   let lastBatchMs = 0;

@@ -10,8 +10,7 @@ import { mnemonicSeed, parseMnemonic } from './mnemonic.ts';
 
 /** What a wallet can be restored from: a mnemonic and a derivation path, or only the key itself. */
 export type Origin =
-  | { readonly type: 'mnemonic'; readonly words: string; readonly path: string }
-  | { readonly type: 'imported' };
+  { readonly type: 'mnemonic'; readonly words: string; readonly path: string } | { readonly type: 'imported' };
 
 export interface Wallet {
   /**

@@ -67,15 +67,7 @@ export interface Beat {
 }
 
 export type Message =
-  | Prepare
-  | PromiseMessage
-  | Nack
-  | Accept
-  | AcceptedMessage
-  | Beat
-  | Decision
-  | StatusRequest
-  | StatusMessage;
+  Prepare | PromiseMessage | Nack | Accept | AcceptedMessage | Beat | Decision | StatusRequest | StatusMessage;
 
 /**
  * Returns the signatures of other validators that a message carries, each with the bytes it signs. The result depends

@@ -102,16 +102,7 @@ export interface StatusMessage {
 }
 
 export type Message =
-  | PreVote
-  | VoteRequest
-  | Vote
-  | Append
-  | AppendReply
-  | Ack
-  | Decision
-  | TimeoutNow
-  | StatusRequest
-  | StatusMessage;
+  PreVote | VoteRequest | Vote | Append | AppendReply | Ack | Decision | TimeoutNow | StatusRequest | StatusMessage;
 
 /** Returns the signatures of other servers that a decision carries, each with the bytes it signs. */
 export function claimsOf(chainId: ChainId, { height, term, block, signatures }: Decision): Claim[] {

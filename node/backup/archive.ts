@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { Readable, type Writable } from 'node:stream';
+import { PassThrough, Readable, type Writable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
@@ -110,9 +110,9 @@ export async function readArchive(
     const { buffer: start } = await source.read(Buffer.alloc(2), 0, 2, 0);
     const raw = source.createReadStream({ start: 0, highWaterMark: READ_BYTES, autoClose: false });
     raw.on('data', () => onRead(raw.bytesRead));
-    const stages = start.readUInt16BE() === 0x1f8b ? [raw, createGunzip(), archive] : [raw, archive];
+    const unpacked = start.readUInt16BE() === 0x1f8b ? createGunzip() : new PassThrough();
     // Its error ends the loop below.
-    pipeline(stages as Writable[], { signal }).catch(error => archive.destroy(error));
+    pipeline(raw, unpacked, archive as unknown as Writable, { signal }).catch(error => archive.destroy(error));
     for await (const content of archive) {
       const { name, size = 0, type } = content.header;
       if (last === null && name !== DESCRIPTION) throw notBackup(file);

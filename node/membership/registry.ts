@@ -29,7 +29,7 @@ export function createRegistry(chain: Pick<Chain, 'final'>, listState: ListState
 
   return {
     async load() {
-      for (let after: string | null = null; ; ) {
+      for (let after: string | null = null; ;) {
         const page = await listState(NODE_PREFIX, after, PAGE);
         for (const [path] of page) read(path);
         if (page.length < PAGE) return;

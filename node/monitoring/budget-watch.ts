@@ -15,7 +15,7 @@ const READ_MS_MAX = 1_000;
 async function listUses({ state }: MeasuredParts): Promise<ReadonlyMap<string, Bytes>> {
   const uses = new Map<string, Bytes>();
   const { newest } = state.range();
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const page = await state.list(MEMBER_USE_PREFIX, after, PAGE_ENTRIES, newest);
     for (const [key, value] of page) uses.set(key, value);
     if (page.length < PAGE_ENTRIES) return uses;

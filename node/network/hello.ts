@@ -76,11 +76,7 @@ export function validatorBinding(
 }
 
 export type HelloRefusal =
-  | 'HELLO_MALFORMED'
-  | 'PROTOCOL_MISMATCH'
-  | 'GENESIS_MISMATCH'
-  | 'ENGINE_MISMATCH'
-  | 'VALIDATOR_BINDING_INVALID';
+  'HELLO_MALFORMED' | 'PROTOCOL_MISMATCH' | 'GENESIS_MISMATCH' | 'ENGINE_MISMATCH' | 'VALIDATOR_BINDING_INVALID';
 
 /**
  * Checks a hello. `from`: the sender's node key, as proved by the handshake. `own`: this node's hello, which it must

@@ -221,7 +221,7 @@ function createWriter(
   const isInTime = async (event: Promise<void>): Promise<boolean> =>
     (await withTimeout(event, RESPONSE_READ_TIMEOUT_MS)) !== null;
   return async bytes => {
-    for (let sent = 0; sent < bytes.length && !signal.aborted; ) {
+    for (let sent = 0; sent < bytes.length && !signal.aborted;) {
       if (window && allowed() <= 0) {
         if (!(await isInTime(window.confirmed()))) return false;
         credit = PACED_BYTES_MIN;

@@ -57,7 +57,7 @@ export function watchLag(
       if (check()) return null;
       if (outOfTouch !== undefined) return refusal(outOfTouch.code, outOfTouch.message);
       const endsAt = performance.now() + CATCH_UP_MS;
-      for (let behind = chain.syncStatus().blocksBehind; behind > 0; ) {
+      for (let behind = chain.syncStatus().blocksBehind; behind > 0;) {
         const target = chain.finalHeight + behind;
         const leftMs = Math.ceil(endsAt - performance.now());
         if (leftMs > 0) await chain.waitForBlock(target, leftMs, signal, caller);

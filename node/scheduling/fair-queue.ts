@@ -144,7 +144,7 @@ export class FairQueue<T> {
 
   /** Visits the entries of the callers that can be served. `visit` may remove the entry that it is given. */
   forEach(visit: (entry: Entry<T>) => void): void {
-    for (let lane = this.#ready.first; lane !== null; ) {
+    for (let lane = this.#ready.first; lane !== null;) {
       let entry = lane.first;
       lane = lane.next;
       while (entry !== null) {

@@ -272,7 +272,7 @@ export interface Task<T> {
 /** Runs a task to the end or until it is not wanted, and lets the event loop run after each {@link BLOCK_SLICE_MS}. */
 export async function runInSlices<T>({ steps, isWanted, onDone }: Task<T>): Promise<void> {
   let durationMs = 0;
-  for (let since = performance.now(); isWanted(); ) {
+  for (let since = performance.now(); isWanted();) {
     const step = steps.next();
     const elapsedMs = performance.now() - since;
     if (step.done) return onDone(step.value, durationMs + elapsedMs);
@@ -295,7 +295,7 @@ const JOINED_STEPS_MS = 0.25;
 
 /** Runs `steps` for at most `limitMs`, not counting pauses, then abandons them. Returns whether they have ended. */
 export function* withTimeLimit(steps: Coroutine<void>, limitMs: number): Coroutine<boolean> {
-  for (let leftMs = limitMs; leftMs > 0; ) {
+  for (let leftMs = limitMs; leftMs > 0;) {
     const since = performance.now();
     let usedMs = 0;
     for (; usedMs < Math.min(leftMs, JOINED_STEPS_MS); usedMs = performance.now() - since)

@@ -115,7 +115,7 @@ interface Piece {
 /** Splits claims into pieces, each of which ends when its cost has reached `upTo`. */
 function split(claims: readonly SignatureClaim[], upTo: number): Piece[] {
   const pieces: Piece[] = [];
-  for (let at = 0; at < claims.length; ) {
+  for (let at = 0; at < claims.length;) {
     const from = at;
     let cost = 0;
     while (at < claims.length && cost < upTo) cost += costOfSignature(claims[at++]!.key);

@@ -164,7 +164,7 @@ export function connectSigner(ports: SignerPorts, address: SignerAddress, extens
     requests = [{ length: encode(publicKey, self).length, answered: greeted, refused: lose }];
     enqueue = createSigningQueue({ chainId, askVote, askInformation: ask });
     socket = connect(address).setNoDelay();
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       reader.push(chunk);
       for (let frame = reader.next(); frame !== null && socket.writable; frame = reader.next()) take(frame);
       if (reader.isTooLarge) lose('its answer is too long');

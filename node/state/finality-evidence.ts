@@ -89,7 +89,7 @@ export function certifiedEvidence(
   /** Adds the newest changes to `changes`. */
   async function listChanges(): Promise<void> {
     const { height: finalHeight } = store.final!;
-    for (let page: readonly StateEntry[] | null = null; page === null || page.length === SETS_PAGE; ) {
+    for (let page: readonly StateEntry[] | null = null; page === null || page.length === SETS_PAGE;) {
       page = await store.listState(SET_HISTORY_PREFIX, lastKey, SETS_PAGE, finalHeight);
       for (const [key] of page) {
         // A concurrent proof may have added this change already.

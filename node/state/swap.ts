@@ -70,7 +70,7 @@ export async function openSwap(directory: string): Promise<Swap> {
     write(bytes) {
       const offset = extents.allocate(bytes.length);
       try {
-        for (let done = 0; done < bytes.length; )
+        for (let done = 0; done < bytes.length;)
           done += writeSync(file.fd, bytes, done, bytes.length - done, offset + done);
       } catch (error) {
         throw fault('SWAP_WRITE_FAILED', error);
@@ -80,7 +80,7 @@ export async function openSwap(directory: string): Promise<Swap> {
     read({ offset, bytes, checksum }) {
       const target = new Uint8Array(bytes);
       try {
-        for (let done = 0; done < bytes; ) {
+        for (let done = 0; done < bytes;) {
           const count = readSync(file.fd, target, done, bytes - done, offset + done);
           if (count === 0) throw new Error(`it ends at byte ${offset + done}`);
           done += count;

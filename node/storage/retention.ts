@@ -239,7 +239,7 @@ function createCompactor(level: Level, bucket: Bucket, rangeBytes: number): Comp
   return async deletedBelow => {
     if (!(await isEnough(deletedBelow))) return false;
     let until = deletedBelow;
-    for (let tooLow = from; until - tooLow > 1; ) {
+    for (let tooLow = from; until - tooLow > 1;) {
       const middle = Math.floor((tooLow + until) / 2);
       if (await isEnough(middle)) until = middle;
       else tooLow = middle;

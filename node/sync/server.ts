@@ -109,7 +109,7 @@ function partOf(block: IdentifiedBlock | null, question: Question<'compact' | 't
 function branchOf({ blockBytes }: BlockSource, { id, count }: Question<'branch'>): Bytes | null {
   const blocks: Bytes[] = [];
   let size = 0;
-  for (let next = id; blocks.length < count; ) {
+  for (let next = id; blocks.length < count;) {
     const bytes = blockBytes(next);
     if (!bytes || (size > 0 && size + bytes.length > SYNC_RANGE_BYTES)) break;
     blocks.push(certifiedBlockBytes(bytes, null));
@@ -191,7 +191,7 @@ export async function* answerSync(
   const slices = scheduler.slicesOf(LONG_RESPONSES.includes(question.type) ? 'peerDownload' : 'peerMessage');
   const frames = framesOf(source, question);
   const began = performance.now();
-  for (let sent = 0; !signal.aborted && !isLongEnough(sent, performance.now() - began); ) {
+  for (let sent = 0; !signal.aborted && !isLongEnough(sent, performance.now() - began);) {
     while (slices.shouldYield()) await slices.nextSlice({ caller: member });
     const { done, value } = frames.next();
     if (done) return;

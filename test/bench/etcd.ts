@@ -122,7 +122,7 @@ async function putLoad(url: string, { clients, seconds, valueBytes, prefix }: Pu
   const deadline = performance.now() + seconds * 1_000;
   let puts = 0;
   const client = async (session: ClientHttp2Session) => {
-    for (let start = performance.now(); start < deadline; ) {
+    for (let start = performance.now(); start < deadline;) {
       await put(session, Buffer.from(keyOf(prefix, puts++)), value);
       const end = performance.now();
       times.push(end - start);

@@ -73,7 +73,7 @@ async function submitTo(
   let begun = 0;
   const client = binaryClient(node.url);
   async function submit(first: Batch): Promise<void> {
-    for (let batch = first; ; ) {
+    for (let batch = first; ;) {
       signal.throwIfAborted();
       const { refusals, retryAfterMs } = await client.submit(batch.frames, batch.count);
       if (refusals === null) return;

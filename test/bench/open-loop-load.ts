@@ -143,7 +143,7 @@ export async function offerLoad(
     const timer = setInterval(() => {
       const elapsed = Math.min((performance.now() - start) / 1_000, seconds);
       onProgress(elapsed);
-      for (const dueSamples = Math.floor(elapsed * sampledPerSecond); sampler.started < dueSamples; ) {
+      for (const dueSamples = Math.floor(elapsed * sampledPerSecond); sampler.started < dueSamples;) {
         const bytes = queue.takeOne();
         // A sample may wait for its tick. Any further delay counts, or a stall of the whole machine would go unnoticed.
         const latestMs = (1_000 * (sampler.started + 1)) / sampledPerSecond + TICK_MS;

@@ -101,7 +101,7 @@ async function report({ keys, valueBytes, cacheBytes, updates, blocks }: StateCa
 }
 
 report(JSON.parse(process.argv[2]!)).then(
-  result => process.send!(result, () => process.disconnect()),
+  result => process.send!(result, () => process.disconnect!()),
   (error: unknown) => {
     process.stderr.write(`${error}\n`);
     process.exit(1);

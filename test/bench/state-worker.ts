@@ -153,4 +153,4 @@ function timed<T>(work: () => T): { readonly result: T; readonly ms: number } {
   return { result, ms: performance.now() - start };
 }
 
-process.send!(report(JSON.parse(process.argv[2]!)), () => process.disconnect());
+process.send!(report(JSON.parse(process.argv[2]!)), () => process.disconnect!());

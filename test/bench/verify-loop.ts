@@ -31,4 +31,4 @@ while (performance.now() - start < DURATION_MS) {
   verifyBatch();
   done += BATCH;
 }
-process.send!((done / (performance.now() - start)) * 1_000, () => process.disconnect());
+process.send!((done / (performance.now() - start)) * 1_000, () => process.disconnect!());

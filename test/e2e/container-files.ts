@@ -53,7 +53,7 @@ function block(lines: readonly Line[], anchors: Map<string, Yaml>): Yaml {
   if (first === undefined) return null;
   if (first.text.startsWith('- ')) return items(lines, first.indent).map(each => item(each, anchors));
   const mapping: { [key: string]: Yaml } = {};
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const { indent, text } = lines[at]!;
     if (indent !== first.indent) refuse(text);
     const [, key, rest] = /^([\w.<-]+):(?: (.*))?$/.exec(text) ?? refuse(text);

@@ -200,7 +200,7 @@ function copy(text: string, at: string, directory: string, roots: ReadonlyMap<st
 }
 
 it('refers only to existing stages, services, volumes and ports', () => {
-  expect(stages.map(each => each.base)).toEqual(Array(2).fill('node:24-slim'));
+  expect(stages.map(each => each.base)).toEqual(Array(2).fill('node:26-slim'));
   expect(instruction('USER')).toBe('1000');
   const exposed = instruction('EXPOSE').split(' ');
   for (const [name, service] of Object.entries({ create: create!, ...nodes })) {

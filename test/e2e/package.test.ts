@@ -39,7 +39,7 @@ const checkout = join(work, 'checkout');
 const app = join(work, 'app');
 const installed = join(app, 'node_modules', 'quorate');
 const tarball = join(checkout, `quorate-${SOURCE.version}.tgz`);
-/** Without a registry and with an empty cache. npm then leaves out the optional Node. */
+/** Without a registry and with an empty cache. */
 const OFFLINE = ['--offline', '--cache', join(work, 'cache'), '--no-audit', '--no-fund'];
 
 const npm = (cwd: string, ...args: readonly string[]): string =>
@@ -189,10 +189,9 @@ describe('the command line', () => {
       const heights = () => JSON.parse(quorate(['network', 'status', network, '--json'])).nodes[0].status.height;
       await eventually('the node has mined a block', () => heights() > 0);
       const { rpcUrl } = JSON.parse(quorate(['network', 'status', network, '--json'])).nodes[0];
-      const asUnderNode20 = `delete Promise.withResolvers;
-        const { rpcClient, unwrap } = await import('quorate');
+      const askForEngine = `const { rpcClient, unwrap } = await import('quorate');
         console.log(unwrap(await rpcClient({ urls: ['${rpcUrl}'] }).call('chain_getStatus', {})).engine);`;
-      expect(run(asUnderNode20)).toBe('pow\n');
+      expect(run(askForEngine)).toBe('pow\n');
       expect(run(`console.log(await (await fetch('${rpcUrl}/scripts/page.js')).text())`)).toContain('proof-check');
     } finally {
       quorate(['network', 'down', network]);
@@ -256,7 +255,7 @@ describe('the client library', () => {
       // @ts-expect-error: there is no such method
       await rpcClient({ urls: [] }).call('nothing', {});`;
     writeFileSync(join(app, 'typed.mts'), code);
-    const options = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2024'];
+    const options = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2026'];
     runNode(app, [join(ROOT, 'node_modules/typescript/bin/tsc'), ...options, 'typed.mts']);
   });
 

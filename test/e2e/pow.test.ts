@@ -27,7 +27,7 @@ it('under proof of work, a payment is included, then final after some blocks, an
 
   const sending = runCommand(['tx', 'submit', payment, ...at], spawnCli);
   const outputs: string[] = [];
-  for (let found: TransactionStatus | null = null; found?.status !== 'final'; ) {
+  for (let found: TransactionStatus | null = null; found?.status !== 'final';) {
     const result = await runCli(['tx', 'get', id, '--json', ...at]);
     found = result.code === 0 ? result.json<TransactionStatus>() : null;
     if (found?.status !== 'included') continue;

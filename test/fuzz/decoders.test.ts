@@ -304,7 +304,7 @@ describe('decoding', () => {
       const [whole, pieces] = [createFrameReader(1_000), createFrameReader(1_000)];
       const wholeMessages = messagesOf(whole, bytes);
       const pieceMessages: Bytes[] = [];
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const size = 1 + below(random, 50);
         pieceMessages.push(...messagesOf(pieces, bytes.slice(at, at + size)));
         at += size;

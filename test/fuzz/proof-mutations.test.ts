@@ -201,7 +201,7 @@ function splice(random: Rng, bytes: Bytes): Bytes {
 
 function* mutants(seed: bigint, count: number): Generator<Bytes> {
   const random = rng(seed);
-  for (let made = 0; made < count; ) {
+  for (let made = 0; made < count;) {
     const [, bytes] = pick(random, controls);
     let mutant: Bytes;
     if (below(random, 8) === 0) mutant = splice(random, bytes);

@@ -86,7 +86,7 @@ function attempt(engine: string, seed: number, options: TrialOptions) {
 /** Delta debugging: removes ever smaller parts for which the rest still fails. */
 export function ddmin(all: readonly string[], fails: (some: readonly string[]) => boolean): readonly string[] {
   let remaining = all;
-  for (let parts = 2; remaining.length > 0; ) {
+  for (let parts = 2; remaining.length > 0;) {
     const size = Math.ceil(remaining.length / parts);
     const without = Array.from({ length: Math.ceil(remaining.length / size) }, (_, i) => [
       ...remaining.slice(0, i * size),

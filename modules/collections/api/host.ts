@@ -109,7 +109,7 @@ export function startHost(ports: ServicePorts): Host {
 
   async function drive<T>(task: Task<T>): Promise<T> {
     await store.open();
-    for (let result: unknown; ; ) {
+    for (let result: unknown; ;) {
       await scheduler.runStep('peerDownload', () => {});
       await store.database.ready();
       if (signal.aborted) throw new FaultError(cancelled());

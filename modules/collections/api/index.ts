@@ -61,7 +61,7 @@ async function waitingChanges(state: StateReader, name: string, collection: Coll
   const prefix = consents.path(name, '' as MemberId);
   const { newest } = state.range();
   const changes: WaitingChange[] = [];
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const entries: readonly StateEntry[] = await state.list(prefix, after, CONSENTS_PER_READ, newest);
     for (const [path, value] of entries) {
       const member = path.slice(prefix.length) as MemberId;

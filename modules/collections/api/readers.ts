@@ -63,7 +63,7 @@ export async function openReaders(ports: Ports, database: Database, signal: Abor
       if (value !== null || entries.delete(path)) unsaved.add(path);
     },
   };
-  for (let page: Entries = await database.list(TABLE, null, PAGE); page.length > 0; ) {
+  for (let page: Entries = await database.list(TABLE, null, PAGE); page.length > 0;) {
     for (const [path, value] of page) entries.set(path.slice(TABLE.length), value);
     page = await database.list(TABLE, page.at(-1)![0], PAGE);
   }

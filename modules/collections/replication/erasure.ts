@@ -41,7 +41,7 @@ export function* expire(replica: Replica): Task<void> {
 }
 
 function* forEach(prefix: string, from: string | null, change: (draft: ModuleState, path: string) => void): Task<void> {
-  for (let after = from; ; ) {
+  for (let after = from; ;) {
     const page = yield* list(prefix, after, PAGE);
     if (page.length === 0) return;
     yield* commit(draft => {

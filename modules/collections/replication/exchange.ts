@@ -33,7 +33,7 @@ export function* accept(replica: Replica, all: readonly Incoming[]): Task<Insert
 }
 
 function* versionsIn(frames: readonly Bytes[]): Generator<readonly [Version, Bytes | null], void> {
-  for (let at = 0; at < frames.length; ) {
+  for (let at = 0; at < frames.length;) {
     const sent = decodeFrame(sentVersion, frames[at++]);
     if (sent === null) return;
     const parts = frames.slice(at, sent.hasBody ? at + Math.ceil(sent.version.header.size / STORED_PART_BYTES) : at);

@@ -48,7 +48,7 @@ export function answerKept(
 /** Removes the versions that the peer keeps. */
 function* giveUp(replica: Replica, peer: Peer, collection: string): Task<void> {
   const prefix = versions.path(collection, '' as Hash);
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const page: Entries = yield* list(prefix, after, KEPT_MAX);
     if (page.length === 0) return;
     const asked = page.map(([path, value]) => {
@@ -94,7 +94,7 @@ export function* leave(replica: Replica, collection: string): Task<void> {
 /** The collections of which the store has anything. */
 export function* storedCollections(): Task<string[]> {
   const names = (yield* list(leaving.path(''), null, PAGE)).map(([path]) => path.slice(1));
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const [first]: Entries = yield* list('v', after, 1);
     if (first === undefined) return [...new Set(names)];
     names.push(first[0].slice(1, first[0].indexOf('/')));

@@ -33,7 +33,7 @@ const byAge = (a: Found, b: Found): number => b.version.header.time - a.version.
 function* headsOf(replica: Replica, collection: string, key: string): Task<Current> {
   const siblings: Found[] = [];
   let expired: Found[] = [];
-  for (let after: string | null = null; siblings.length < CONTEXT_DOTS_MAX; ) {
+  for (let after: string | null = null; siblings.length < CONTEXT_DOTS_MAX;) {
     const page: Entries = yield* list(prefixOf('h', collection, key), after, PAGE);
     for (const [, value] of page) {
       const ids = decodeTrusted(heads.codec, value).ids.toSorted(compareText).slice(0, CONTEXT_DOTS_MAX);

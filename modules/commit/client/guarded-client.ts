@@ -23,7 +23,7 @@ const HEAD_TOKENS = 3;
 function endOfComment(sql: string, from: number): number {
   const marks = /\/\*|\*\//g;
   marks.lastIndex = from;
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     const mark = marks.exec(sql);
     if (mark === null) return sql.length;
     depth += mark[0] === '/*' ? 1 : -1;

@@ -61,7 +61,7 @@ export async function takePart<Work>(
     }
 
   const giveUpAt = Math.max(terms.until, Date.now()) + graceMs;
-  for (let pauseMs = POLL_MS; ; ) {
+  for (let pauseMs = POLL_MS; ;) {
     let trouble: Fault | null = null;
     try {
       // This changes nothing if the agent has aborted meanwhile.

@@ -96,7 +96,7 @@ export function createCallSearch(chain: ChainReader, readsMax = READS_MAX): Call
     await index.written(wanted.to);
     const cursor = index.cursor(wanted.key);
     const blocks: BlockCalls[] = [];
-    for (let at = wanted.to; blocks.length < wanted.count; ) {
+    for (let at = wanted.to; blocks.length < wanted.count;) {
       const entry = await cursor(at);
       if (entry === null || entry.height < index.from) break;
       blocks.push({ height: entry.height, indexes: entry.read() });

@@ -57,7 +57,7 @@ export function pacedReader(version: StateVersion): StateVersion {
 /** Returns null if the run is not short. */
 function runIfShort(steps: Coroutine<Ran>): Ran | null {
   try {
-    for (const until = performance.now() + SHORT_MS; performance.now() < until; ) {
+    for (const until = performance.now() + SHORT_MS; performance.now() < until;) {
       const step = steps.next();
       if (step.done) return step.value;
     }
@@ -83,7 +83,7 @@ export class Lanes {
   }
 
   async #runLong(start: Start, weightMax: number, context: CallContext): Promise<Ran> {
-    for (let steps = start(weightMax); ; ) {
+    for (let steps = start(weightMax); ;) {
       try {
         if (this.#restsUntil > performance.now()) await sleep(this.#restsUntil - performance.now(), context.signal);
         const ran = await runSteps(LONG_RUN, context, this.#untilLongStep(steps));

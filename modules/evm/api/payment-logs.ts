@@ -42,7 +42,7 @@ const transferLog = (state: StateVersion, token: string, from: Hex, to: Hex, amo
 });
 
 function* tokensOf({ state }: ModulePorts): Generator<string> {
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const rows = state.index(tokenIndex).list(TOKENS_PREFIX, after, TOKENS_PER_PAGE);
     for (const { key } of rows) yield key.slice(TOKENS_PREFIX.length);
     if (rows.length < TOKENS_PER_PAGE) return;

@@ -53,7 +53,7 @@ export async function* blocksWith(
 ): AsyncGenerator<Step, void> {
   await index.written(to);
   const cursors = lists.map(terms => terms.map(term => index.cursor(keyOf(term))));
-  for (let at = to; at >= from; ) {
+  for (let at = to; at >= from;) {
     const heads = await Promise.all(cursors.map(ofList => Promise.all(ofList.map(cursor => cursor(at)))));
     const heights = heads.map(entries => Math.max(-1, ...entries.map(entry => entry?.height ?? -1)));
     const height = Math.min(...heights);

@@ -25,7 +25,7 @@ function readAccessList(list: RlpList): EthereumTransaction['accessList'] {
     const pair = list.list();
     const address = hexOf(pair.bytes(20));
     const storageKeys: Hex[] = [];
-    for (const keys = pair.list(); !keys.isDone; ) storageKeys.push(hexOf(keys.bytes(32)));
+    for (const keys = pair.list(); !keys.isDone;) storageKeys.push(hexOf(keys.bytes(32)));
     pair.finish();
     entries.push({ address, storageKeys });
   }

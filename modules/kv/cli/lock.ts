@@ -188,7 +188,7 @@ async function run(file: string, args: readonly string[], { fencingToken, lost }
   const end = async () => {
     process.stderr.write(`${faultLine(lost.reason as Fault)}\n`);
     const graceEnds = performance.now() + GRACE_MS;
-    for (sendSignal('SIGTERM'); sendSignal(0) && performance.now() < graceEnds; ) await setTimeout(POLL_MS);
+    for (sendSignal('SIGTERM'); sendSignal(0) && performance.now() < graceEnds;) await setTimeout(POLL_MS);
     sendSignal('SIGKILL');
   };
   const onLost = () => {

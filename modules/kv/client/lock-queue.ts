@@ -91,7 +91,7 @@ export class Waiter {
   async waitForTurn(): Promise<Result<Turn, Fault>> {
     const { signal, onWaiting } = this.#options;
     const reading: CallOptions = { onAnswer: (_height, url) => this.#prefer(url), ...(signal && { signal }) };
-    for (let wasHeld = false; ; ) {
+    for (let wasHeld = false; ;) {
       const queue = await readQueue(this.#rpc, this.#key, reading);
       if (!queue.ok) return queue;
       const { lock, height } = queue.value;

@@ -4,7 +4,6 @@
  */
 
 import type { FinalReceipt, KeyValue } from '../../../client/api.ts';
-import { deferred } from '../../../client/rpc/deferred.ts';
 import { isTransient } from '../../../client/rpc/node-faults.ts';
 import type { AuthOptions } from '../../../client/rpc/node-url.ts';
 import { type Rpc, rpcClient } from '../../../client/rpc/rpc.ts';
@@ -182,7 +181,7 @@ async function takeNow(
 
 /** Resolves with `result`, or rejects with the reason of `signal` as soon as that is aborted. */
 async function unlessAborted<T>(result: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  const { promise: aborted, reject } = deferred<never>();
+  const { promise: aborted, reject } = Promise.withResolvers<never>();
   const stop = () => reject(signal!.reason);
   signal?.addEventListener('abort', stop, { once: true });
   try {

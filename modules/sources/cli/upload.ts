@@ -53,7 +53,7 @@ export async function upload(rpc: Rpc, given: Upload): Promise<Result<FinalRecei
   const missing = [...contents].filter(([id]) => stored.get(id) === null);
   const items = [...missing.map(([, part]) => operationOf(store, { part })), last].map(operation => ({ operation }));
   const sender = new BatchSender(capacity, batch => send(batch.map(({ operation }) => operation)));
-  for (let sent = 0; ; ) {
+  for (let sent = 0; ;) {
     onProgress?.(sent, items.length);
     const { batch, outcome } = await sender.sendFirst(items.slice(sent));
     sent += batch.length;

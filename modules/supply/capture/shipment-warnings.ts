@@ -59,7 +59,7 @@ async function lookUp<M extends Lookup>(rpc: Rpc, method: M, epcs: readonly stri
 /** Asks for the recalls only of those things that a check of all together does not clear. */
 async function lookUpRecalls(rpc: Rpc, shipped: readonly string[]): Promise<Answers<'supply_getRecalls'>> {
   const cleared = new Map<string, Methods['supply_getRecalls']['result']>();
-  for (const left = [...new Set(shipped)]; left.length > 0; ) {
+  for (const left = [...new Set(shipped)]; left.length > 0;) {
     const epcs = left.splice(0, CHECKED_TOGETHER_MAX);
     const checked = await rpc.call('supply_checkRecalls', { epcs });
     if (!checked.ok) break;

@@ -115,7 +115,7 @@ export async function* searchBlocks(
   await events.written(height);
   const { from } = events;
   const cursorsByList = search.terms.map(terms => terms.map(term => events.cursor(nameOf(term))));
-  for (let at = height; at >= from; ) {
+  for (let at = height; at >= from;) {
     if (skipToPeriod !== null) at = await skipToPeriod(at);
     if (at < from) return;
     const heads = await Promise.all(cursorsByList.map(cursors => Promise.all(cursors.map(cursor => cursor(at)))));

@@ -111,7 +111,7 @@ export async function findTransfers(
     return null;
   }
 
-  for (let to = start; ; ) {
+  for (let to = start; ;) {
     const { heights, next, headersRead } = await chain.nonEmptyHeights(to, READS_PER_CALL);
     read.headers += headersRead;
     const limited = pay();

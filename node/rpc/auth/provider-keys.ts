@@ -1,5 +1,5 @@
 /** The public keys of an OAuth 2 or OpenID Connect provider, from a file or from its JWKS URL. */
-import { createPublicKey, type JsonWebKey } from 'node:crypto';
+import { createPublicKey, type webcrypto } from 'node:crypto';
 import { resolve } from 'node:path';
 import {
   createLocalJWKSet,
@@ -79,7 +79,7 @@ function parseKeys(text: string): JWTVerifyGetKey {
       // A PEM file does not say by which name the provider knows a key.
       return ({ kid: _, ...header }, token) => keys(header, token);
     }
-    const parsed: JsonWebKey & { keys?: JsonWebKey[] } = JSON.parse(text);
+    const parsed: webcrypto.JsonWebKey & { keys?: webcrypto.JsonWebKey[] } = JSON.parse(text);
     const keys = parsed.keys ?? [parsed];
     if (keys.length === 0) throw new Error('it has no key');
     for (const key of keys) createPublicKey({ key, format: 'jwk' });

@@ -17,7 +17,7 @@ export function splitTransactions(body: Bytes): Result<readonly Bytes[], Fault> 
   // A plain Uint8Array rather than a Buffer, so that the decoder can use its parts as they are.
   const whole = new Uint8Array(body.buffer, body.byteOffset, body.byteLength);
   const transactions: Bytes[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     if (transactions.length === SUBMIT_TRANSACTIONS_MAX)
       return err(fault('TOO_MANY_TRANSACTIONS', `more than ${SUBMIT_TRANSACTIONS_MAX} transactions`));
     const left = body.length - at - LENGTH_BYTES;

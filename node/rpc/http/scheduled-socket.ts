@@ -152,7 +152,7 @@ export const UNBUFFERED = { highWaterMark: 0 };
  * no listener for `connection` yet.
  */
 export function scheduleInput(server: Server, scheduler: Scheduler, tls: Tls | null = null): void {
-  const [serveHttp, ...others] = server.listeners('connection');
+  const [serveHttp, ...others] = server.listeners('connection') as ((socket: Duplex) => void)[];
   assert(serveHttp && others.length === 0, 'a listener for connections would be lost');
   server.removeAllListeners('connection');
   const slices = scheduler.slicesOf('input');

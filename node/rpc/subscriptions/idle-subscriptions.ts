@@ -58,7 +58,7 @@ export function createIdleSubscriptions(
 
   async function followChain(): Promise<void> {
     isFollowing = true;
-    for (let checked = chain.finalHeight; idle.size > 0; ) {
+    for (let checked = chain.finalHeight; idle.size > 0;) {
       if (checked === chain.finalHeight) await waitForBlock();
       checked = chain.finalHeight;
       await checkAll();

@@ -288,7 +288,7 @@ async function runSubscription(
   }
 
   async function readBlocks(waiter: Waiter): Promise<void> {
-    for (let passed = 0; passed < TRANSACTIONS_PER_TURN && callsSincePause < CALLS_BETWEEN_PAUSES; ) {
+    for (let passed = 0; passed < TRANSACTIONS_PER_TURN && callsSincePause < CALLS_BETWEEN_PAUSES;) {
       while (slices.shouldYield()) await slices.nextSlice(waiter);
       if (signal.aborted || isPruned()) return;
       if (topic !== TOPICS.blocks) passed += chain.receipts(next.height)?.length || 1;

@@ -61,7 +61,7 @@ export function decodeKey(code: Bytes, length: number): string {
   let size = 0;
   let pending = 0;
   let bits = 0;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     if (bits < BITS_MAX) {
       pending = (pending << 16) | (code[at]! << 8) | code[at + 1]!;
       bits += 16;

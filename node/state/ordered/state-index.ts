@@ -69,7 +69,7 @@ const LAST = '\x7f';
 
 /** Yields the entries of the listed families in key order. Reads only one of each other: a value can have megabytes. */
 async function* readListed({ prefix, listedKeys }: StateIndex, list: ListState): AsyncGenerator<readonly StateEntry[]> {
-  for (let [first] = await list(prefix, null, 1); first !== undefined; ) {
+  for (let [first] = await list(prefix, null, 1); first !== undefined;) {
     const family = `${prefix}${first[0].slice(prefix.length).split('/', 1)[0]}/`;
     let entries: readonly StateEntry[] = listedKeys(first[0]).length > 0 ? [first] : [];
     for (; entries.length > 0; entries = await list(family, entries.at(-1)![0], PAGE_ENTRIES)) yield entries;

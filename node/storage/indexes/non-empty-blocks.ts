@@ -60,7 +60,7 @@ export function nonEmptyFinder({ level, blocks, starts, oldest, unwritten }: Por
   async function readIndex(to: Height, from: Height, limit: number): Promise<Height[]> {
     const cursor = createCursor(level, nonEmptyIndex, KEY);
     const heights: Height[] = [];
-    for (let at = to; at >= from && heights.length < limit; ) {
+    for (let at = to; at >= from && heights.length < limit;) {
       const entry = await cursor(at);
       if (entry === null || entry.height < from) break;
       heights.push(entry.height);

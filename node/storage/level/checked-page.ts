@@ -34,7 +34,7 @@ export function readCheckedPage<T extends readonly [unknown, Uint8Array]>(
   const library = iterator as unknown as { _all(): Promise<T[]>; _nextv(size: number): Promise<T[]> };
   const read = async () => {
     const entries: T[] = [];
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       const more = await library._nextv(iterator.limit + 1);
       if (more.length === 0) return entries;
       for (const [, value] of more) bytes += value.length;

@@ -546,7 +546,7 @@ export class Level {
     try {
       let checkedUpTo = from;
       this.#guard.checkRange(from, from);
-      for (let entries = await iterator.nextv(PAGE_ENTRIES_MAX); entries.length > 0; ) {
+      for (let entries = await iterator.nextv(PAGE_ENTRIES_MAX); entries.length > 0;) {
         const next = iterator.nextv(PAGE_ENTRIES_MAX);
         // The caller may never ask for it.
         next.catch(() => {});

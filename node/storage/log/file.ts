@@ -64,7 +64,7 @@ export const createLogFile: OpenLogFile = async path => {
       const isShort =
         chunks.length <= CHUNKS_MAX && chunks.reduce((sum, each) => sum + each.length, 0) <= SYNCHRONOUS_BYTES_MAX;
       if (!isShort) return writeInBackground(fd, chunks);
-      for (let left = chunks; left.length > 0; ) left = dropBytes(left, writevSync(fd, left));
+      for (let left = chunks; left.length > 0;) left = dropBytes(left, writevSync(fd, left));
       return null;
     },
     sync: () => syncData(fd),

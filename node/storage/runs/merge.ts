@@ -14,7 +14,7 @@ const tierOf = ({ count }: Run): number =>
 /** Returns the groups of neighbours that are due. A small run between larger ones counts as one of those. */
 export function dueMerges(runs: readonly Run[]): Run[][] {
   const groups: Run[][] = [];
-  for (let rest = runs.slice(runs.findLastIndex(run => run.count >= MERGED_ENTRIES_MAX) + 1); rest.length > 0; ) {
+  for (let rest = runs.slice(runs.findLastIndex(run => run.count >= MERGED_ENTRIES_MAX) + 1); rest.length > 0;) {
     const tier = rest.reduce((highest, run) => Math.max(highest, tierOf(run)), 0);
     const length = rest.findLastIndex(run => tierOf(run) === tier) + 1;
     if (length >= FANOUT) groups.push(rest.slice(0, FANOUT));

@@ -286,7 +286,7 @@ async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: P
   async function fetchShare(indexes: readonly number[]): Promise<void> {
     /** A peer that has replaced this snapshot with a newer one answers `chunks` with nothing. */
     let answersChunks = true;
-    for (let at = 0, wanted = 1; at < indexes.length && !failed.signal.aborted; ) {
+    for (let at = 0, wanted = 1; at < indexes.length && !failed.signal.aborted;) {
       const index = indexes[at]!;
       let count = 1;
       while (answersChunks && count < wanted && indexes[at + count] === index + count) count++;
@@ -404,7 +404,7 @@ async function fetchWindow(ports: SnapshotFetchPorts, peer: CurrentPeer, target:
   const start = target.time - limits.windowMs;
   let from = target.height;
   while (from > 1 && stage.header(from - 1)!.header.time >= start) from--;
-  for (let at = from; at <= target.height; ) {
+  for (let at = from; at <= target.height;) {
     if (stage.hasBody(at)) {
       at++;
       continue;

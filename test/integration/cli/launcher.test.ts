@@ -1,19 +1,8 @@
 /** Tests which program `quorate` runs: the bundle or the sources. */
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import {
-  chmodSync,
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, copyFileSync, existsSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { bundle } from '../../../scripts/bundle.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { PROGRAM } from '../../unit/cli/run.ts';
@@ -101,67 +90,4 @@ it('treats a source that was saved during the build as newer than the bundle', a
   await bundle(target);
   const writtenMs = (name: string) => statSync(join(target, name)).mtimeMs;
   expect(writtenMs('main.js')).toBeLessThan(writtenMs('mining-worker.js') - 50);
-});
-
-describe('under an old Node', () => {
-  const SHOWS_ITS_NODE = `export function main(args) {
-    process.on('SIGTERM', () => process.exit(7));
-    process.stdout.write([process.versions.node, ...args].join());
-    if (args[0] === 'wait') setTimeout(() => {}, 600_000);
-    else process.exitCode = 3;
-  }`;
-
-  /** Returns the arguments for Node that start a package, as if with Node 20. `pinned` is its optional Node. */
-  function packageWith(pinned: string | null, hasExecve = false): string[] {
-    const name = `node-${process.platform}-${process.arch}`;
-    const folder = temporaryDirectory();
-    const files = {
-      'package.json': JSON.stringify({ type: 'module', optionalDependencies: { 'node-other-x64': '1', [name]: '1' } }),
-      'cli/quorate.js': readFileSync(PROGRAM, 'utf8'),
-      'program/main.js': SHOWS_ITS_NODE,
-      'old.js': `Object.defineProperty(process.versions, 'node', { value: '20.20.2' });
-        ${hasExecve ? '' : 'delete process.execve;'}
-        process.argv[1] = import.meta.dirname + '/cli/quorate.js';
-        await import('./cli/quorate.js');`,
-      ...(pinned !== null && {
-        [`node_modules/${name}/package.json`]: '{"bin":{"node":"bin/node"}}',
-        [`node_modules/${name}/bin/node`]: `#!/bin/sh\n${pinned}`,
-      }),
-    };
-    for (const [path, text] of Object.entries(files)) {
-      mkdirSync(dirname(join(folder, path)), { recursive: true });
-      writeFileSync(join(folder, path), text, { mode: 0o755 });
-    }
-    return [join(folder, 'old.js')];
-  }
-  const THIS_NODE = `exec "${process.execPath}" "$@"`;
-
-  it.each([true, false])('runs the pinned one, with arguments, exit code and signals (execve: %s)', async hasExecve => {
-    const start = packageWith(THIS_NODE, hasExecve);
-    expect(spawnSync(process.execPath, [...start, 'a b'], { encoding: 'utf8' })).toMatchObject({
-      status: 3,
-      stdout: `${process.versions.node},a b`,
-    });
-    const child = spawn(process.execPath, [...start, 'wait']);
-    await once(child.stdout, 'data');
-    child.kill('SIGTERM');
-    expect(await once(child, 'exit')).toEqual([7, null]);
-  });
-
-  it('takes the pinned one with it when it is killed', async () => {
-    const child = spawn(process.execPath, [...packageWith(THIS_NODE), 'wait']);
-    await once(child.stdout, 'data');
-    child.kill('SIGKILL');
-    // The output closes only when both processes have ended.
-    expect(await once(child, 'close')).toEqual([null, 'SIGKILL']);
-  });
-
-  it.each([
-    ['missing', null],
-    ['too old as well', 'echo v22.1.0'],
-    ['made for another system', 'exit 127'],
-  ])('says what to do if the pinned one is %s', (_, pinned) => {
-    const { status, stderr } = spawnSync(process.execPath, packageWith(pinned), { encoding: 'utf8' });
-    expect([status, stderr]).toEqual([1, expect.stringMatching(/^error: NODE_TOO_OLD: this is Node 20.20.2.*; .*\n$/)]);
-  });
 });

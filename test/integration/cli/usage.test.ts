@@ -202,12 +202,12 @@ describe('a fault', () => {
 });
 
 describe('an older Node', () => {
-  it.each(['18.19.0', '24.14.0'])('such as %s gets an error in one line that says what to do', async version => {
+  it.each(['18.19.0', '24.21.0'])('such as %s gets an error in one line that says what to do', async version => {
     const old = `Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '${version}' } })`;
     const { code, stderr, stdout } = await spawnCli(['wallet', 'list'], {
       node: ['--import', `data:text/javascript,${encodeURIComponent(old)}`],
     });
-    const line = /^error: NODE_TOO_OLD: this is Node (\S+), and quorate needs Node 24\.14\.1 or newer; .+\n$/;
+    const line = /^error: NODE_TOO_OLD: this is Node (\S+), and quorate needs Node 26 or newer; .+\n$/;
     expect(line.exec(stderr)?.[1], stderr).toBe(version);
     expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
   });

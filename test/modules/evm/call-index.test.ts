@@ -61,7 +61,7 @@ function nodeWith(blocks: readonly (readonly Recorded[])[], from: number, readsM
 
 async function allCalls(call: RpcCall, limit: number): Promise<ContractCall[]> {
   const calls: ContractCall[] = [];
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const params: { address: Hex; limit: number; cursor: string | undefined } = { address: CONTRACT, limit, cursor };
     const page = unwrap(await call('evm_listCalls', params));
     calls.push(...page.items);

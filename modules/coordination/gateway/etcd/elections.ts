@@ -128,7 +128,7 @@ export async function observe(
 ): Promise<void> {
   for await (const { name } of requests) {
     await namespace.follower.sync();
-    for (let sent: KeyRecord | undefined; ; ) {
+    for (let sent: KeyRecord | undefined; ;) {
       const [first] = queueOf(namespace, name);
       if (first !== undefined && first !== sent) send({ header: headerOf(namespace), kv: keyValueOf(first) });
       sent = first;

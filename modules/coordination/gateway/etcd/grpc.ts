@@ -1,5 +1,6 @@
 /** Serves the methods over gRPC. */
 
+import type { EventEmitter } from 'node:events';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import grpc from '@grpc/grpc-js';
@@ -28,7 +29,7 @@ class CallOfGrpc implements Call {
 
   get signal(): AbortSignal {
     const ended = new AbortController();
-    this.#call.once('cancelled', () => ended.abort());
+    (this.#call as EventEmitter).once('cancelled', () => ended.abort());
     return this.#call.cancelled ? AbortSignal.abort() : ended.signal;
   }
 }

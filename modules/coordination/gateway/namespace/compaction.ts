@@ -11,7 +11,7 @@ async function compactOnce(namespace: Namespace, keptRevisions: number): Promise
   const kept = Math.min(keptRevisions, bytes > 0.75 * QUOTA_BYTES ? (revision - compacted) >>> 1 : revision);
   // Not for each new revision: watches that resume must find theirs.
   if (revision - kept > compacted + kept / 10) await namespace.send(compact, { revision: revision - kept });
-  for (let swept = -1; swept < namespace.replica.head.swept; ) {
+  for (let swept = -1; swept < namespace.replica.head.swept;) {
     const { replica, follower } = namespace;
     const [first, second] = replica.historyFrom(0);
     // The last entry is that of the sweep before.

@@ -26,7 +26,7 @@ const isContainer = ({ name }: Token): boolean => name === 'startObject' || name
 /** Passes the name and the token of each value within a value to `visit`, at whatever depth. */
 export function* scan(first: Token, visit: (name: string, token: Token) => void = () => {}): Reading {
   let name = '';
-  for (let depth = isContainer(first) ? 1 : 0; depth > 0; ) {
+  for (let depth = isContainer(first) ? 1 : 0; depth > 0;) {
     const token = yield;
     if (token.name === 'keyValue') name = token.value;
     else if (isContainer(token)) depth++;

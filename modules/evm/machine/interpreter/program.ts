@@ -110,7 +110,7 @@ export class Program implements DecodedCode {
 
   /** Decodes the blocks that follow each other without a jump, so nothing is decoded twice. */
   #decodeFrom(first: number): void {
-    for (let pc: number | null = first; pc !== null; ) {
+    for (let pc: number | null = first; pc !== null;) {
       const isDestination = this.code[pc] === JUMPDEST;
       if (isDestination && this.#starts[pc] !== UNDECODED) {
         this.#emit(STEPS.GOTO, this.#starts[pc]!);
@@ -131,7 +131,7 @@ export class Program implements DecodedCode {
     let height = 0;
     let heightMin = 0;
     let growth = 0;
-    for (let pc = first; ; ) {
+    for (let pc = first; ;) {
       // Code ends with a STOP.
       const byte = pc < code.length ? code[pc]! : 0;
       const { gas: ownGas, pops, pushes, flow } = OPCODES[byte]!;

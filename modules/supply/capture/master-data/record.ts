@@ -170,7 +170,7 @@ function* batchesOf(changes: readonly Pending[], bytesMax: number): Generator<re
     bytesMax,
     sizeOf: ({ element }: Pending) => element.id.length + sizeOf(element),
   };
-  for (let from = 0; from < changes.length; ) {
+  for (let from = 0; from < changes.length;) {
     const batch = firstBatch(changes.slice(from, from + ELEMENTS_MAX), capacity);
     from += batch.length;
     yield batch;

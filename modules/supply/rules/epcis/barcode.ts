@@ -55,7 +55,7 @@ function printedForm(scanned: string): string | null {
   if (scanned.includes('(')) return null;
   let text = '';
   for (const part of scanned.split(SEPARATOR))
-    for (let rest = part; rest !== ''; ) {
+    for (let rest = part; rest !== '';) {
       const identifier = IDENTIFIER.exec(rest)?.[0];
       if (identifier === undefined) return null;
       const fixed = FIXED_LENGTHS.find(([identifiers]) => identifiers.test(rest));

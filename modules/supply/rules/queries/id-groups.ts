@@ -28,7 +28,7 @@ export function* groupsUnder(
   prefix: string,
   skipped = 0,
 ): Generator<IdGroup & { readonly firstKey: string }, void> {
-  for (let [row] = reader.list(prefix, null, 1); row !== undefined; ) {
+  for (let [row] = reader.list(prefix, null, 1); row !== undefined;) {
     const { key } = row;
     const path = key.slice(prefix.length).split('/').slice(skipped).join('/');
     const first = firstIdOf(path);

@@ -69,7 +69,7 @@ export function* segmentsUnder(
   start: string | null = null,
   count = 1,
 ): Generator<string> {
-  for (let [row] = reader.list(prefix, start, 1); row !== undefined; ) {
+  for (let [row] = reader.list(prefix, start, 1); row !== undefined;) {
     const segments = row.key.slice(prefix.length).split('/', count).join('/');
     yield segments;
     [row] = reader.list(prefix, `${prefix}${segments}/${LAST}`, 1);

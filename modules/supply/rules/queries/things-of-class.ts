@@ -11,7 +11,7 @@ const FAMILIES = ['history', 'lot'];
 export function* thingsOfClass(reader: Reader, kind: string, after: string | null = null): Generator<string, void> {
   // The serial number of an asset or a document follows its class without a separator.
   const start = segment(kind) + (classUriOf(`${kind}0`) === kind ? '' : '~');
-  for (let last = after ?? kind; ; ) {
+  for (let last = after ?? kind; ;) {
     const found = FAMILIES.flatMap(family => idAfter(reader, family, start, afterAllOf(last)) ?? []);
     const [next] = found.sort((a, b) => compareText(afterAllOf(a), afterAllOf(b)));
     if (next === undefined) return;

@@ -66,7 +66,7 @@ function* keysNear(
   list: ListKeys,
 ): Generator<string | undefined, void> {
   // Longest first: a containment that ends meanwhile moves to a scale that is still to be read.
-  for (let [row] = reader.listBack(timeline, null, 1); row !== undefined; ) {
+  for (let [row] = reader.listBack(timeline, null, 1); row !== undefined;) {
     const scale = row.key[timeline.length]!;
     const prefix = `${timeline}${scale}/`;
     let unread = 0;

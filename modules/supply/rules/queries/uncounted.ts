@@ -37,7 +37,7 @@ export function* uncountedUnder(
   prefix: string,
   start: string | null = null,
 ): Generator<readonly [key: string, rest: string | null], void> {
-  for (let [row] = reader.list(prefix, start, 1); row !== undefined; ) {
+  for (let [row] = reader.list(prefix, start, 1); row !== undefined;) {
     const end = row.key.lastIndexOf('/');
     const hasMoved = !isVoid(reader, row.key.slice(end + 1) as Hash);
     // One event is enough to list a lot at a place.

@@ -37,7 +37,7 @@ export function followManifest(directory: string): Manifest {
   let offset = 0;
 
   function apply(edit: Buffer): void {
-    for (const fields = new Cursor(edit); fields.offset < edit.length; ) {
+    for (const fields = new Cursor(edit); fields.offset < edit.length;) {
       const tag = fields.varint();
       // Every field begins with an integer: a length, a level, or its whole value.
       const first = fields.varint();

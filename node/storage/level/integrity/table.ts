@@ -50,7 +50,7 @@ const readExtent = (fields: Cursor): Extent => ({ offset: fields.varint(), bytes
 function forEachEntry(block: Buffer, which: 'all' | 'last', visit: (key: string, value: Cursor) => void): void {
   const end = block.length - 4 * (1 + block.readUInt32LE(block.length - 4));
   const fields = new Cursor(block, which === 'all' ? 0 : block.readUInt32LE(block.length - 8));
-  for (let key = ''; fields.offset < end; ) {
+  for (let key = ''; fields.offset < end;) {
     const shared = fields.varint();
     const added = fields.varint();
     const valueBytes = fields.varint();

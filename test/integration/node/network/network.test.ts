@@ -173,7 +173,7 @@ describe('connections', () => {
     const full = (): boolean => nodes.every(node => node.network.peers().length === names.length - 1);
     // Wait until no node connects or disconnects any more.
     const changes = (): number => nodes.reduce((sum, { ups, downs }) => sum + ups.length + downs.length, 0);
-    for (let before = -1; changes() !== before; ) {
+    for (let before = -1; changes() !== before;) {
       await eventually('everyone is connected', full);
       before = changes();
       await wait(1_500);

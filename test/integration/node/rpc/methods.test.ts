@@ -437,7 +437,7 @@ describe('state', () => {
     function get(key: string) {
       if (key.includes('qr1')) turnsSeen.add(turns);
       setImmediate(() => turns++);
-      for (const until = performance.now() + 10; performance.now() < until; );
+      for (const until = performance.now() + 10; performance.now() < until;);
       return view.get(key);
     }
     vi.spyOn(ledger.state, 'newest').mockReturnValue({ get });
@@ -549,7 +549,7 @@ describe('accounts', () => {
     expect(items.at(-1)).toMatchObject({ sender: address, succeeded: true, height: 1, time: expect.any(String) });
     for (const limit of [1, 2, 3, items.length]) {
       const gathered: Json[] = [];
-      for (let cursor: string | null | undefined; cursor !== null; ) {
+      for (let cursor: string | null | undefined; cursor !== null;) {
         const page: Json = await rpc.call('account_getHistory', { address, limit, cursor });
         gathered.push(...page.items);
         cursor = page.next;

@@ -33,7 +33,7 @@ async function withDisk<T>(image: string, use: (directory: string, device: strin
 /** Copies the image of a mounted disk as it is at one moment: again if the kernel has written to it meanwhile. */
 function copyDisk(image: string, device: string, copy: string): void {
   const written = () => readFileSync(`/sys/block/${device}/stat`, 'utf8').trim().split(/ +/)[4];
-  for (let before = null; before !== written(); ) {
+  for (let before = null; before !== written();) {
     before = written();
     copyFileSync(image, copy);
   }

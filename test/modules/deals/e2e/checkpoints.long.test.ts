@@ -61,7 +61,7 @@ async function lengthenProofs(network: UserNetwork): Promise<void> {
   await stopNode(home);
   vi.stubEnv('QUORATE_LOG_LEVEL', 'error');
   vi.stubEnv('QUORATE_VERIFICATION_WORKERS', '0');
-  for (let bytes = 0; bytes <= 1.05 * REMOTE_PROOF_BYTES_MAX; ) {
+  for (let bytes = 0; bytes <= 1.05 * REMOTE_PROOF_BYTES_MAX;) {
     const node = await startNode({ home });
     try {
       const key = publicKeyOf(loadKey(keyFile));

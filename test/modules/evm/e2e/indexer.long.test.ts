@@ -86,7 +86,7 @@ it('Ponder follows a token from block 0 under load, and its balances are those o
     expect(ponder.exitCode, log).toBeNull();
     await moveTokens(round++);
   }
-  for (const last = round + 10; round < last; ) await moveTokens(round++);
+  for (const last = round + 10; round < last;) await moveTokens(round++);
   const head = Number(await client.getBlockNumber());
   await eventually('the head', async () => (await (await ask('status')).json()).quorate.block.number >= head);
   const balances = (await (await ask('holders')).json()).filter(([id]) => id !== zeroAddress);

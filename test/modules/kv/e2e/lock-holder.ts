@@ -35,7 +35,7 @@ const record = (event: HistoryEvent): Promise<void> =>
 async function work(task: HolderTask): Promise<never> {
   const { lock, ttlMs, token, payee, fenced } = task;
   const client: KvClient = { ...task, record, rpc: rpcClient({ urls: task.urls }), timeoutMs: TIMEOUT_MS };
-  for (let tenure = 0; ; ) {
+  for (let tenure = 0; ;) {
     const acquired = await transact(client, [
       { kind: 'put', key: lock, value: String(task.process), ttlMs, condition: { type: 'absent' } },
     ]);

@@ -43,7 +43,7 @@ test('a page ends in time, and the next one goes on from there', async () => {
   const ports = createWalkPorts({} as Reader, parseId as never);
   const always = createWalkPager(ports, WALKS.wide, begin, step => step, -1);
   const read: (readonly string[])[] = [];
-  for (let cursor: string | undefined, isLast = false; !isLast; ) {
+  for (let cursor: string | undefined, isLast = false; !isLast;) {
     const { items, next } = unwrap(await always({ epc: SERIAL(1), limit: 50, cursor }, unlimited));
     read.push(items);
     isLast = next === null;

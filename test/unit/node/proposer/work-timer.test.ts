@@ -16,7 +16,7 @@ it('leaves out the time in which the thread does not run', () => {
 
 it.runIf(process.platform === 'linux')('counts work that is shorter than a tick of the kernel', () => {
   function spin(): void {
-    for (const until = performance.now() + 1.2; performance.now() < until; );
+    for (const until = performance.now() + 1.2; performance.now() < until;);
   }
   const times = Array.from({ length: 200 }, () => timed(spin));
   expect(times.filter(each => each === 0).length).toBeLessThan(20);

@@ -38,7 +38,7 @@ it('state_list returns all keys, and keeps only two journals in memory for a pag
   };
   const call = callerOf({ list }, 'state_list');
   const keys: string[] = [];
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const page = unwrap(await call({ cursor })) as Page<{ key: string }>;
     keys.push(...page.items.map(each => each.key));
     cursor = page.next;

@@ -37,7 +37,7 @@ async function scene() {
   await store.commit({ block: block0, receipts: [], certificate: null, changes: start.changes, undo });
   const roots: Hash[] = [start.state.header.stateRoot];
   async function grow(blocks: number): Promise<void> {
-    for (const end = roots.length + blocks; roots.length < end; ) {
+    for (const end = roots.length + blocks; roots.length < end;) {
       const i = roots.length;
       const time = GENESIS_TIME + i;
       const [from, to] = i % 2 === 0 ? [alice, bob] : [clerk, alice];

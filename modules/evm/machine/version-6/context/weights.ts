@@ -37,7 +37,7 @@ for (const opcode of [0x54, 0x55, 0x5c, 0x5d]) COUNTS[opcode] = 24;
 /** The most instructions that can run from `start` on before the next JUMPDEST does. */
 export function instructionsFrom(code: Uint8Array, start: number): number {
   let count = 1;
-  for (let at = start; at < code.length && !ENDS[code[at]!]; ) {
+  for (let at = start; at < code.length && !ENDS[code[at]!];) {
     const opcode = code[at]!;
     count += COUNTS[opcode]!;
     at += opcode >= 0x60 && opcode <= 0x7f ? opcode - 0x5e : 1;

@@ -86,7 +86,7 @@ it('links to the next page, and filters by record time', async () => {
   const { ledger, get, queryEvents } = await repository();
   await ledger.capture([1, 2, 3, 4, 5].map(hour => inspect(hour, [ITEM])));
   const times: string[] = [];
-  for (let url: string | undefined = '/epcis/events?EQ_bizStep=inspecting&perPage=2'; url !== undefined; ) {
+  for (let url: string | undefined = '/epcis/events?EQ_bizStep=inspecting&perPage=2'; url !== undefined;) {
     const { headers, json } = await get(url);
     times.push(...json.epcisBody.queryResults.resultsBody.eventList.map((each: Event) => each.eventTime));
     url = /^<(.+)>; rel="next"$/.exec(String(headers.link))?.[1];
@@ -175,7 +175,7 @@ it('respects eventCountLimit and maxEventCount', async () => {
   /** Returns the number of events on each page; for an error, its type. */
   async function pages(query: string): Promise<unknown[]> {
     const counts: unknown[] = [];
-    for (let url: string | undefined = `/epcis/events?${query}`; url !== undefined; ) {
+    for (let url: string | undefined = `/epcis/events?${query}`; url !== undefined;) {
       const { headers, json } = await get(url);
       counts.push(json.epcisBody?.queryResults.resultsBody.eventList.length ?? json.type);
       url = /^<(.+)>; rel="next"$/.exec(String(headers.link))?.[1];

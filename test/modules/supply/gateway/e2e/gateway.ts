@@ -106,7 +106,7 @@ export async function startScene() {
     },
     async pages(path: string): Promise<Any[]> {
       const pages = [];
-      for (let next: string | undefined = path; next !== undefined; ) {
+      for (let next: string | undefined = path; next !== undefined;) {
         const page = await get(next);
         expect(page.status, page.text).toBe(200);
         pages.push(page.json);

@@ -91,7 +91,7 @@ test('trace and recall follow transformations and containers, with stable pages'
   expect((await rpc.refused('supply_trace', [SERIAL(9), 'sideways'])).message).toContain('one of upstream, downstream');
   // Request every page twice, as if the first response had been lost.
   const pages: Json[] = [];
-  for (let cursor: string | null = null; pages.length === 0 || cursor !== null; ) {
+  for (let cursor: string | null = null; pages.length === 0 || cursor !== null;) {
     const request = { epc: SERIAL(9), limit: 1, ...(cursor === null ? {} : { cursor }) };
     const lost = await rpc.call('supply_recall', request);
     const page = await rpc.call('supply_recall', request);

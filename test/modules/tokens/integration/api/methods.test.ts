@@ -53,7 +53,7 @@ test('token_listTransfers returns each movement once, newest first, whatever the
   vi.spyOn(ledger.chain, 'receipts').mockImplementation(height => [{ ...receipt!, events: eventsAt(height) }]);
   for (const limit of [1, 2, 3, 50]) {
     const all: Json[] = [];
-    for (let cursor: string | null | undefined; cursor !== null; ) {
+    for (let cursor: string | null | undefined; cursor !== null;) {
       const page: Json = await call('token_listTransfers', { token: 'QRT', limit, cursor });
       all.push(...page.items);
       cursor = page.next;

@@ -31,7 +31,7 @@ function restarts(): (options?: Partial<StoreOptions>) => Promise<Store> {
 
 async function everyHeight(store: Store, to: number, limit: number): Promise<number[]> {
   const all: number[] = [];
-  for (let at: number | null = to; at !== null; ) {
+  for (let at: number | null = to; at !== null;) {
     const { heights, next } = await store.nonEmptyHeights(at, limit);
     expect(heights.length).toBeLessThanOrEqual(limit);
     all.push(...heights);

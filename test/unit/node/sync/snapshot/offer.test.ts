@@ -115,7 +115,7 @@ it('sends as many whole chunks as fit into a response, each in one message even 
   const response = (index: number, count: number): Promise<Bytes[]> =>
     Readable.from(offer.chunks(HEIGHT, index, count)).toArray();
   const sizes: number[] = [];
-  for (let index = 0; index < chunks.length; ) {
+  for (let index = 0; index < chunks.length;) {
     const messages = await response(index, chunks.length);
     sizes.push(messages.reduce((sum, each) => sum + each.length, 0));
     expect(messages).not.toHaveLength(0);
