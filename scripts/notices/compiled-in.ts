@@ -24,15 +24,16 @@ const LEVEL_SOURCES = 'node_modules/classic-level/deps';
 const AUTOMERGE_CRATES: readonly Library[] = [
   ...crates(
     'MIT OR Apache-2.0',
-    `block-buffer cfg-if chacha20 console_error_panic_hook const-oid crypto-common digest dlmalloc@0.2.11 either flate2
-    futures-core futures-task futures-util getrandom hashbrown@0.17.0 hex@0.4.3 hybrid-array itertools@0.15.0 itoa
-    js-sys@0.3.104 leb128 once_cell@1.21.4 pin-project-lite rand@0.10.2 rand_core rustc-hash serde serde_bytes
-    serde_core@1.0.229 serde_json@1.0.151 sha2 smol_str@0.3.6 thiserror typenum unicode-segmentation@1.13.3
-    wasm-bindgen@0.2.127 web-sys`,
+    `block-buffer cfg-if chacha20 console_error_panic_hook const-oid crypto-common digest dlmalloc@0.2.11 ed25519 either
+    flate2 futures-core futures-task futures-util getrandom hashbrown@0.17.0 hex@0.4.3 hybrid-array itertools@0.15.0
+    itoa js-sys@0.3.107 leb128 once_cell pin-project-lite rand@0.10.5 rand_core rustc-hash serde serde_bytes
+    serde_core@1.0.230 serde_json@1.0.157 sha2 signature smol_str@0.3.7 thiserror typenum unicode-segmentation@1.14.0
+    wasm-bindgen@0.2.130 web-sys zeroize`,
   ),
-  ...crates('MIT', 'serde-wasm-bindgen@0.6.5 slab tracing tracing-core@0.1.36 zmij'),
+  ...crates('MIT', 'serde-wasm-bindgen@0.6.5 slab tracing tracing-core@0.1.37 zmij'),
+  ...crates('BSD-3-Clause', 'curve25519-dalek@5.1.0 ed25519-dalek subtle'),
   ...crates('Unlicense OR MIT', 'memchr'),
-  ...crates('Zlib', 'zlib-rs@0.6.8'),
+  ...crates('Zlib', 'zlib-rs@0.6.10'),
   ...crates('Zlib OR Apache-2.0 OR MIT', 'tinyvec@1.13.3'),
   // These two are in the repository of Automerge, under its licence.
   ...['automerge', 'hexane'].map(name =>
@@ -50,11 +51,10 @@ const ASSEMBLY_SCRIPT = compiled('npm/assemblyscript', undefined, 'Apache-2.0');
  * `Cargo.toml`.
  */
 export const COMPILED_IN: Readonly<Record<string, readonly Library[]>> = {
-  'sodium-native@5.1.0': [
-    compiled('github/jedisct1/libsodium', '1.0.21', 'ISC', 'scripts/notices/libsodium.txt'),
-    compiled('github/holepunchto/libjstl', '098664c', 'Apache-2.0'),
-    // sodium-native does not record with which version of these headers it was compiled.
-    compiled('npm/bare-compat-napi', undefined, 'Apache-2.0'),
+  'sodium-native@5.3.0': [
+    compiled('github/jedisct1/libsodium', '1.0.22', 'ISC', 'scripts/notices/libsodium.txt'),
+    compiled('github/holepunchto/libjstl', '1890183', 'Apache-2.0'),
+    compiled('github/holepunchto/libnapish', '8cbfe78', 'Apache-2.0'),
     compiled('generic/pbkdf2', undefined, 'BSD-2-Clause', 'scripts/notices/pbkdf2.txt'),
   ],
   'secp256k1@5.0.2': [
@@ -65,8 +65,8 @@ export const COMPILED_IN: Readonly<Record<string, readonly Library[]>> = {
     // The version that its headers state.
     compiled('github/google/snappy', '1.1.4', 'BSD-3-Clause', `${LEVEL_SOURCES}/snappy/snappy/COPYING`),
   ],
-  '@automerge/automerge@3.5.0': AUTOMERGE_CRATES,
-  'undici@7.30.4': [compiled('github/nodejs/llhttp', undefined, 'MIT', 'scripts/notices/llhttp.txt')],
+  '@automerge/automerge@3.6.0': AUTOMERGE_CRATES,
+  'undici@8.14.1': [compiled('github/nodejs/llhttp', undefined, 'MIT', 'scripts/notices/llhttp.txt')],
   '@chainsafe/as-chacha20poly1305@0.1.0': [ASSEMBLY_SCRIPT],
   '@chainsafe/as-sha256@1.2.5': [ASSEMBLY_SCRIPT],
 };
