@@ -5,12 +5,15 @@
 
 export { isLoopback } from '../node/home/config.ts';
 export { stateFileOf } from '../node/home/imported-state.ts';
+export { openKey } from '../node/home/keys.ts';
 export { replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
 export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
 export { type Context, contextOf, redactedUrls, rpcOptionText } from './context.ts';
 export { EXIT_FAILED, exitCodeOf, faultLine, faultOf, isSystemError, usageError } from './fault.ts';
 export { tryLockFile } from './file-lock.ts';
+export { type Card, cardId, rolesOf } from './genesis/card.ts';
+export { readCard } from './genesis/card-file.ts';
 export { confirm } from './input/confirm.ts';
 export { badCsv, csvOf, halfWidth, isShortenedNumber, numberReader, readTable, type TableFormat } from './input/csv.ts';
 export { listDirectory, readAtMost, readBytes, readLossyText, readText, readTextBytes } from './input/input-files.ts';
@@ -99,11 +102,8 @@ export {
   readWallets,
   resolveAddress,
 } from './wallet/store.ts';
+export { vaultReports } from './wallet/vault.ts';
 
 /** Loads what reads the database of a stopped node. */
 export const loadSuccession = (): Promise<typeof import('../node/audit/succession.ts')> =>
   import('../node/audit/succession.ts');
-export { openKey } from '../node/home/keys.ts';
-export { type Card, cardId, rolesOf } from './genesis/card.ts';
-export { readCard } from './genesis/card-file.ts';
-export { vaultReports } from './wallet/vault.ts';

@@ -125,7 +125,9 @@ export type Event<M> =
   | { readonly type: 'suspected'; readonly validator: NodeId }
   /** A validator has connected, so the host does not suspect it. It may still have to catch up. */
   | { readonly type: 'connected'; readonly validator: NodeId }
-  /** A validator says that it has this height final, and runs a later engine. It answers no status request of this one. */
+  /**
+   * A validator says that it has this height final, and runs a later engine. It answers no status request of this one.
+   */
   | { readonly type: 'ahead'; readonly validator: NodeId; readonly height: Height }
   /** This node has the block, and its body matches the transactions root in the header. */
   | { readonly type: 'block'; readonly id: BlockId; readonly header: Header }

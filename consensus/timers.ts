@@ -1,4 +1,4 @@
-/** Timeouts and due times, computed from genesis parameters and the clock. */
+/** Timeouts and due times, computed from the network's parameters and the clock. */
 import type { Header } from '../ledger/types/header.ts';
 import type { Millis, NodeId } from '../ledger/types/ids.ts';
 import type { ValidatorSet } from '../ledger/types/validator.ts';

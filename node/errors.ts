@@ -69,7 +69,7 @@ export const ERRORS = {
   BEYOND_WINDOW: {
     number: -32003,
     status: 400,
-    hint: 'choose an earlier validUntil: at most limits.offlineWindowMs of genesis after block time',
+    hint: 'choose an earlier validUntil: at most limits.offlineWindowMs after block time',
   },
 
   NOT_FOUND: { number: -32004, status: 404, hint: 'check the id or height, or ask again once it is final' },

@@ -13,18 +13,13 @@ export function toBase64(bytes: Bytes): string {
  * spelling.
  */
 export function fromBase64(text: string): Bytes | null {
-  const bytes = Buffer.from(text, 'base64');
-  const { length } = text;
-  const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;
-  // The decoder skips characters outside its alphabet, which results in too few bytes. It also accepts `-` and `_`.
-  if (length % 4 !== 0 || bytes.length !== (length / 4) * 3 - padding) return null;
-  if (text.includes('-') || text.includes('_')) return null;
-  // The decoder reads only the lower byte of each character: `Ł` (U+0141) would pass as `A`.
-  if (Buffer.byteLength(text) !== length) return null;
-  // Only the last character before the padding has unused bits. Encoding everything again would detect these as well,
-  // but take twice as long.
-  if (padding > 0 && bytes.toString('base64', bytes.length - (3 - padding)) !== text.slice(-4)) return null;
-  return new Uint8Array(bytes);
+  try {
+    const bytes = Uint8Array.fromBase64(text, { lastChunkHandling: 'strict' });
+    // The decoder skips white space.
+    return Math.ceil(bytes.length / 3) * 4 === text.length ? bytes : null;
+  } catch {
+    return null;
+  }
 }
 
 /** 9999-12-31T23:59:59.999Z. Later times have no RFC 3339 form, and are shown as this one. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import v8 from 'node:v8';
 import { Argument, type Command, Option } from 'commander';
 import { publicKeyOf } from '#crypto';
-import type { ParameterValue, ValidatorState } from '../../client/api.ts';
+import type { ParameterValue, ProposalState, ValidatorState } from '../../client/api.ts';
 import { everyItem } from '../../client/reading/pages.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
@@ -113,20 +113,26 @@ export function registerNode(program: Command): void {
   registerStandby(node);
 }
 
-/** Leaves out what the node does not answer, as one of an earlier release: the rest of the status is still of use. */
-async function governanceOf(rpc: Rpc): Promise<object> {
+interface Governance {
+  readonly parameters: Record<string, number>;
+  readonly scheduled: readonly { readonly from: number; readonly values: Record<string, number> }[];
+  readonly proposals: readonly ProposalState[];
+}
+
+/** Null for a node of an earlier release, whose status is needed while a network is upgraded. */
+async function governanceOf(rpc: Rpc): Promise<Governance | null> {
   const [inForce, proposals] = await Promise.all([
     rpc.call('validator_getParameters', {}),
     everyItem(rpc, 'validator_listProposals', {}),
   ]);
+  if (!inForce.ok && inForce.error.code === 'METHOD_NOT_FOUND') return null;
+  const { parameters, scheduled } = unwrap(inForce);
   const byName = (values: readonly ParameterValue[]) =>
     Object.fromEntries(values.map(({ name, value }) => [name, value]));
   return {
-    ...(inForce.ok && {
-      parameters: byName(inForce.value.parameters),
-      scheduled: inForce.value.scheduled.map(({ from, values }) => ({ from, values: byName(values) })),
-    }),
-    ...(proposals.ok && { proposals: proposals.value }),
+    parameters: byName(parameters),
+    scheduled: scheduled.map(({ from, values }) => ({ from, values: byName(values) })),
+    proposals: unwrap(proposals),
   };
 }
 

@@ -6,6 +6,7 @@ import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { prepareChange } from '../../node/home/change-config.ts';
 import { loadConfig, signerAddressText } from '../../node/home/config.ts';
 import { loadHome } from '../../node/home/home.ts';
+import { validatorKeyPath } from '../../node/home/keys.ts';
 import { administeredNode } from '../auth/own-node.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
@@ -108,9 +109,7 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
       ...[home, out].map(path => `  ${COMMAND} node start --home ${quoted(path)}`),
       'Admit the standby, with a wallet that manages the member:',
       `  ${COMMAND} members add-node ${nodeKey} --name ${quoted(`${name}-standby`)} --member ${member} --role validator --wallet ${wallet}`,
-      ...(signerHome === null
-        ? []
-        : [`Keep a copy of ${join(signerHome, 'keys', 'validator.key')}: no backup of a node has it.`]),
+      ...(signerHome === null ? [] : [`Keep a copy of ${validatorKeyPath(signerHome)}: no backup of a node has it.`]),
       `The standby answers at ${rpcUrl}, and admits the same callers. Its settings are in ${join(out, 'config.toml')}.`,
     ].join('\n'),
   );

@@ -16,7 +16,7 @@ import { startWatchdog, type Watchdog } from '../../client/watchdog.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { HOME_DEFAULT } from '../context.ts';
 import { LAUNCHER } from '../package-paths.ts';
-import { withoutPassphrase } from '../wallet/passphrase.ts';
+import { withoutSecrets } from '../wallet/passphrase.ts';
 
 const POLL_MS = 50;
 /** How long a node may take to close its files before it is killed. No data is lost if it is killed. */
@@ -34,7 +34,7 @@ export function spawnNode(home: string, ...options: readonly string[]): ChildPro
   const log = openSync(logPath(home), 'a', 0o600);
   try {
     const args = [LAUNCHER, 'node', 'start', '--home', home, ...options];
-    const env = withoutPassphrase(process.env);
+    const env = withoutSecrets(process.env);
     const child = spawn(process.execPath, args, {
       detached: true,
       stdio: ['ignore', log, log],

@@ -13,7 +13,7 @@ const VARIABLE = 'QUORATE_PASSPHRASE';
  * Returns `env` without the passphrase and the token of a vault, which open wallets, for a process that outlives the
  * command: the environment of a process can be read for as long as it runs.
  */
-export function withoutPassphrase(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function withoutSecrets(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(env).filter(([name]) => name !== VARIABLE && !TOKEN_VARIABLES.includes(name)),
   );

@@ -79,8 +79,9 @@ export async function findVaultKey(vault: Vault, name: string, waiting?: Waiting
 }
 
 /**
- * Has the vault generate a key. Throws VAULT_KEY_EXISTS if there is one, and the faults of {@link findVaultKey}. Callers
- * that create the same name at the same moment get the same key: the vault does not say which of them was first.
+ * Has the vault generate a key. Throws VAULT_KEY_EXISTS if there is one, and the faults of {@link findVaultKey}.
+ * Callers that create the same name at the same moment get the same key: the vault does not say which of them was
+ * first.
  */
 export async function createVaultKey(vault: Vault, name: string, waiting?: Waiting): Promise<VaultKey> {
   const { path, version = 1 } = checkedName(name);

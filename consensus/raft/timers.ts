@@ -1,4 +1,4 @@
-/** Timeouts, computed from genesis parameters and the random number generator. */
+/** Timeouts, computed from the network's parameters and the random number generator. */
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Params } from '../core.ts';
 import { below, type Rng } from '../rng.ts';

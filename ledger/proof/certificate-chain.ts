@@ -158,8 +158,8 @@ function checkChangeCertificates(
 }
 
 /**
- * Checks that a quorum of the deciders has signed the block and, if `known` is given, also a majority of that set, which
- * thereby vouches for them.
+ * Checks that a quorum of the deciders has signed the block and, if `known` is given, also a majority of that set,
+ * which thereby vouches for them.
  */
 function checkCertificate(
   { header, certificate }: FinalHeader,

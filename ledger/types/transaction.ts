@@ -21,7 +21,7 @@ import type { Reader } from './reader.ts';
 import { costOfSignatures } from './signature-cost.ts';
 import { retainHiddenClass } from './support/hidden-class.ts';
 
-/** Bounds of the wire format. The limits in genesis cannot be higher. */
+/** Bounds of the wire format. The limits of a network cannot be higher. */
 export const TRANSACTION_BYTES_MAX = 300 * 1024;
 export const OPERATIONS_MAX = 100;
 export const SIGNATURES_MAX = 16;

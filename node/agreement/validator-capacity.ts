@@ -10,8 +10,8 @@ import type { Peer } from '../network/ports.ts';
 const STATUS_REUSE_MS = 20;
 
 /**
- * Returns a function that lists the validators that have been `missing` for a view timeout. A distant one is missing for
- * moments, and a dishonest one that reads slowly must not become necessary for a quorum because of that.
+ * Returns a function that lists the validators that have been `missing` for a view timeout. A distant one is missing
+ * for moments, and a dishonest one that reads slowly must not become necessary for a quorum because of that.
  */
 export function trackAbsent(
   missing: () => readonly NodeId[],

@@ -111,7 +111,9 @@ export function loadKeys(home: string, config: Pick<Config, 'validator'>): Pick<
   return { nodeKey: loadKey(join(home, 'keys', 'node.key')), validator: key && { self: publicKeyOf(key), key } };
 }
 
-/** A node may know the name of its signer's key in a vault, for proofs of possession: without a token it is of no use. */
+/**
+ * A node may know the name of its signer's key in a vault, for proofs of possession: without a token it is of no use.
+ */
 function namesVaultKey(path: string, key: NodeId): boolean {
   try {
     const found = loadKeyFile(path);

@@ -8,7 +8,9 @@ import type { MemberId } from '../../ledger/types/ids.ts';
 import type { MeasuredParts } from './metric-definitions.ts';
 
 const PAGE_ENTRIES = 1_000;
-/** A disk that hangs or fails must not take the other metrics with it: the scrape then has the last use that was read. */
+/**
+ * A disk that hangs or fails must not take the other metrics with it: the scrape then has the last use that was read.
+ */
 const READ_MS_MAX = 1_000;
 
 /** There is an entry for each member that has sent anything, and only administrators add members. */

@@ -93,7 +93,7 @@ export async function startSigner(options: SignerOptions): Promise<RunningSigner
 
 /** Throws SIGNER_ENGINE if an engine has no standby pairs. */
 export function checkHasStandby(engine: string): void {
-  if (engines.get(engine)!.judgeSigning === undefined) throw engineWithoutJudgement(engine);
+  if (engines.get(engine)!.judgeSigning === undefined) throw engineWithoutStandby(engine);
 }
 
 const openRecord = (home: string, genesis: Genesis, failed: (error: unknown) => void): Promise<Store> =>
@@ -237,7 +237,7 @@ const engineWithoutVotes = (engine: string): FaultError =>
     hint: 'keep the key in keys/validator.key of the node, or choose another engine for a new network',
   });
 
-const engineWithoutJudgement = (engine: string): FaultError =>
+const engineWithoutStandby = (engine: string): FaultError =>
   new FaultError({
     code: 'SIGNER_ENGINE',
     message: `under ${engine}, a signer cannot tell whether two nodes of a validator contradict each other`,

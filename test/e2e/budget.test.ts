@@ -8,6 +8,7 @@ import { openWallet } from '../../cli/wallet/store.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
 import { submitMany } from '../../client/transactions/submit-many.ts';
 import { createTransactionBody, operationOf, signBody } from '../../client/transactions/transaction.ts';
+import { transactionText } from '../../client/transactions/transaction-file.ts';
 import { type Fault, unwrap } from '../../ledger/types/errors.ts';
 import { juteList } from '../../modules/coordination/gateway/zookeeper/jute.ts';
 import { ERRORS } from '../../modules/coordination/gateway/zookeeper/protocol.ts';
@@ -16,11 +17,11 @@ import { loadConfig } from '../../node/home/config.ts';
 import { type Gateway, type Gateways, startGateways } from '../modules/coordination/gateway/e2e/gateway.ts';
 import { openRaw } from '../modules/coordination/gateway/e2e/zookeeper-session.ts';
 import { SIGNER, signer } from '../modules/evm/rules/harness.ts';
+import { avoidMidnight } from '../support/same-day.ts';
 import { eventually } from '../support/wait-until.ts';
 import { runCommand } from './command-line.ts';
 
 const BUDGET = 200_000;
-const DAY_MS = 86_400_000;
 
 let all: Gateways;
 let [etcd, zookeeper]: Gateway[] = [];
@@ -47,8 +48,7 @@ async function voteFor(bytes: number): Promise<void> {
 }
 
 beforeAll(async () => {
-  // Midnight would give the member a new budget.
-  await eventually('the day is not about to end', () => Date.now() % DAY_MS < DAY_MS - 45_000);
+  await avoidMidnight();
   all = await startGateways(2);
   [etcd, zookeeper] = await Promise.all([all.start('etcd', 0, 'apps'), all.start('zookeeper', 0, 'zoo')]);
   await all.quorate('evm', 'allow', SIGNER, '--member', 'org0', ...all.as(0));
@@ -69,6 +69,12 @@ it('stops a member that floods, while another goes on, until a vote for more', a
     const draft = { chainId, sender: wallet.address, validUntil: Date.parse(now) + 300_000, operations };
     return signBody(createTransactionBody(draft), wallet.key);
   });
+  // It stays in the pool, as the transaction that it waits for is never sent.
+  const parked = await signBody(
+    createTransactionBody({ ...(await flood[0]!).body, after: '0'.repeat(64) }),
+    wallet.key,
+  );
+  unwrap(await rpc.call('tx_submit', { tx: transactionText(parked) }));
   const faults: Fault[] = [];
   const { succeeded } = await submitMany([rpc], await Promise.all(flood), {
     onOutcome: (_, outcome) => void (outcome.ok || faults.push(outcome.error)),
@@ -89,8 +95,7 @@ it('stops a member that floods, while another goes on, until a vote for more', a
     );
   }
   // Without its memory of what it has dropped, the node would wait, and answer NOT_FINAL_YET.
-  const dropped = faults.find(({ code }) => code === 'OUTCOME_UNKNOWN')!.data!.id as string;
-  expect(await rpc.call('tx_wait', { id: dropped, timeoutMs: 1 })).toMatchObject({ error: { code: 'OVER_BUDGET' } });
+  expect(await rpc.call('tx_wait', { id: parked.id, timeoutMs: 1 })).toMatchObject({ error: { code: 'OVER_BUDGET' } });
   await all.quorate('kv', 'put', 'other', 'value', ...all.as(1));
   expect(await budgetOf('org1')).toMatchObject({ isSpent: false });
 

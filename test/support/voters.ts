@@ -16,7 +16,9 @@ export interface Voters {
   readonly moreAccounts: readonly (readonly AccountPlan[])[];
   /** The transactions that they have sent. */
   readonly sent: readonly TransactionId[];
-  /** Proposes, and votes until that is decided. Calls `deciding` as it sends the last vote. Returns the vote's height. */
+  /**
+   * Proposes, and votes until that is decided. Calls `deciding` as it sends the last vote. Returns the vote's height.
+   */
   decide(rpc: Rpc, proposing: Operation, deciding?: () => void): Promise<number>;
 }
 

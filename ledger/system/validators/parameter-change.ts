@@ -80,7 +80,9 @@ const valuesUpTo = (steps: readonly ScheduledValues[], height: Height): Paramete
 const hasValues = (sections: ParameterSections, values: readonly ParameterValue[]): boolean =>
   values.every(({ name, value }) => parameterValue(sections, name) === value);
 
-/** Returns the schedule with the change in it. The values must fit together at every height, with all that is decided. */
+/**
+ * Returns the schedule with the change in it. The values must fit together at every height, with all that is decided.
+ */
 export function scheduleAfter(
   { state, height, config }: Context,
   change: ParameterChange,

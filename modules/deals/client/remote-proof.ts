@@ -7,7 +7,7 @@ import { CHECKPOINTS_SINCE, CONFIG_VOTED } from '../../../ledger/rules-version.t
 import { CERTIFICATE_RULES, isUnsigned } from '../../../ledger/types/certificate.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { areReadable, checkpoints, REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../rules/remote-ledgers.ts';
+import { areAllowedUnder, checkpoints, REMOTE_PROOF_BYTES_MAX, type RemoteProof } from '../rules/remote-ledgers.ts';
 
 /** Bytes of a transaction besides its proof: enough for the other fields and a dozen signatures. */
 const OVERHEAD_BYTES = 2 * 1024;
@@ -34,7 +34,7 @@ export async function fitProof(whole: RemoteProof, recipient: Rpc): Promise<Fitt
   const bytesMax = Math.min(REMOTE_PROOF_BYTES_MAX, limits.transactionBytesMax - OVERHEAD_BYTES);
   const { ledger, proof } = whole;
   const decoded = decodeTrusted(bundle, proof);
-  if (!areReadable(decoded.changes, rulesVersion))
+  if (!areAllowedUnder(decoded.changes, rulesVersion))
     throw new FaultError({
       code: 'REMOTE_ENGINE_CHANGED',
       message: `${ledger} has changed its engine, and ${chainId} follows rules that cannot verify its proofs since`,

@@ -6,7 +6,7 @@ import { CHECKPOINTS_SINCE } from '../../../ledger/rules-version.ts';
 import { CERTIFICATE_RULES } from '../../../ledger/types/certificate.ts';
 import { decode, struct } from '../../../ledger/types/codec.ts';
 import {
-  areReadable,
+  areAllowedUnder,
   checkpointKey,
   checkpoints,
   remoteLedgers,
@@ -29,7 +29,7 @@ export const checkpoint = operation({
     const known = remoteLedgers.get(state, ledger);
     if (known === null) return refuse('UNKNOWN_LEDGER', ledger);
     const decoded = decode(setChanges, proof);
-    const changes = decoded.ok && areReadable(decoded.value, rulesVersion) ? decoded.value : [];
+    const changes = decoded.ok && areAllowedUnder(decoded.value, rulesVersion) ? decoded.value : [];
     const trusted = trustedFrom(state, ledger, known, changes[0]);
     if (!isValidPath(changes, trusted, CERTIFICATE_RULES.get(known.engine)!)) return refuse('BAD_PROOF', ledger);
     const { header } = changes.at(-1)!;

@@ -151,7 +151,7 @@ export function trustedFrom(
 }
 
 /** Whether this ledger's rules know all that these changes have: earlier releases cannot decode an epoch. */
-export const areReadable = (changes: readonly SetChange[], rulesVersion: number): boolean =>
+export const areAllowedUnder = (changes: readonly SetChange[], rulesVersion: number): boolean =>
   rulesVersion >= CONFIG_VOTED || changes.every(({ epoch }) => epoch === null);
 
 export interface RemoteProof {
@@ -174,7 +174,7 @@ export function provenClaim(
   if (known === null) return refuse('UNKNOWN_LEDGER', ledger);
   const decoded = decode(bundle, proof);
   const changes = decoded.ok ? decoded.value.changes : [];
-  if (!areReadable(changes, rulesVersion)) return refuse('BAD_PROOF', ledger);
+  if (!areAllowedUnder(changes, rulesVersion)) return refuse('BAD_PROOF', ledger);
   const first = rulesVersion >= CHECKPOINTS_SINCE ? changes[0] : undefined;
   const verified = verifyProof(proof, trustedFrom(state, ledger, known, first), { isStrict: true });
   return verified.ok ? { ok: true, value: verified.value.claim } : refuse('BAD_PROOF', ledger);

@@ -15,7 +15,6 @@ import { AMOUNT_MAX } from '../../../ledger/system/tokens/token.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { bytesOf } from '../rules/addresses.ts';
 import { CHUNK_BYTES, runIn } from '../rules/events.ts';
-import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import type { Hex } from '../rules/port.ts';
 import { linking, withAddresses } from './addresses.ts';
 import { artifactFault, readArtifact } from './artifact.ts';
@@ -100,10 +99,9 @@ async function deployment(context: Context, file: string, given: string[], optio
 
 /** A node that lacks the method follows rules under which no vote changes the gas. */
 async function transactionGas({ rpc }: Context): Promise<Hex> {
-  const inForce = await rpc.call('validator_getParameters', {});
-  const parameters = !inForce.ok && inForce.error.code === 'METHOD_NOT_FOUND' ? [] : unwrap(inForce).parameters;
-  const gas = parameters.find(({ name }) => name === 'contracts.gasMax')?.value ?? ETHEREUM_GAS_MAX;
-  return `0x${gas.toString(16)}`;
+  const { parameters } = unwrap(await rpc.call('validator_getParameters', {}));
+  const { value } = parameters.find(({ name }) => name === 'contracts.gasMax')!;
+  return `0x${value!.toString(16)}`;
 }
 
 async function sendInvocation(

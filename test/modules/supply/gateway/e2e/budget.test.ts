@@ -1,11 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
+import { avoidMidnight } from '../../../../support/same-day.ts';
 import { eventually } from '../../../../support/wait-until.ts';
 import { documentOf, made, startScene } from './gateway.ts';
 
-const DAY_MS = 86_400_000;
-
 it('keeps what it has accepted while the budget is spent, says so, and takes no more', async () => {
-  await eventually('the day is not about to end', () => Date.now() % DAY_MS < DAY_MS - 45_000);
+  await avoidMidnight();
   const scene = await startScene();
   onTestFinished(() => scene.close());
   const voteFor = (bytes: number) =>
