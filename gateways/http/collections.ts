@@ -2,11 +2,13 @@
 import * as v from 'valibot';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
-import { type Fault, type Result, unwrap } from '../../ledger/types/errors.ts';
+import { err, type Fault, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
 import { BoundedMap } from '../../ledger/types/support/bounded-map.ts';
 import { type CollectionClient, collectionClient, type Written } from '../../modules/collections/client/collection.ts';
+import { asResult } from '../../modules/collections/client/listings.ts';
 import { isCollectionName, NAME_FORM } from '../../modules/collections/rules/collection.ts';
 import { isKey, KEY_FORM, VALUE_BYTES_MAX } from '../../modules/collections/rules/version.ts';
+import { fault } from '../../node/errors.ts';
 import { fromBase64, toBase64 } from '../../node/json.ts';
 import { kindFault } from '../../node/rpc/auth/scopes.ts';
 import {
@@ -21,6 +23,7 @@ import {
   textLike,
   timeText,
 } from '../../node/rpc/schemas.ts';
+import type { Ledger } from './ledger.ts';
 import { invalidAt, Problem, refusal } from './server/problem.ts';
 import { type Answer, type Call, type Route, route } from './server/route.ts';
 
@@ -75,19 +78,39 @@ const WRITE_NOTE =
   'The idempotency key is kept in the history of the key, not on the ledger. So it holds for this key of this ' +
   'collection, for its next 1,000 versions, and until it is purged.';
 
-export function collectionRoutes(urls: readonly string[], wallet: Signatory): Route[] {
+type Use<T> = (client: CollectionClient) => Promise<Result<T, Fault>>;
+
+const isUnknown = (result: Result<unknown, Fault>): boolean => !result.ok && result.error.code === 'NOT_FOUND';
+
+async function pageOf(keys: AsyncIterable<{ readonly key: string }>): Promise<Result<object, Fault>> {
+  const items: string[] = [];
+  for await (const listed of keys) {
+    if (items.length === KEYS_PER_PAGE) return ok({ items, next: items.at(-1) });
+    items.push(listed.key);
+  }
+  return ok({ items, next: null });
+}
+
+export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet: Signatory): Route[] {
   const clients = new BoundedMap<string, CollectionClient>(CLIENTS_MAX);
   const writes = new Map<string, Promise<unknown>>();
 
-  function clientOf(name: string): CollectionClient {
+  /** Collections work without a quorum of validators, so these are asked only if the node does not know the name. */
+  async function withCollection<T>(name: string, use: Use<T>): Promise<Result<T, Fault>> {
     if (!clients.has(name)) clients.set(name, collectionClient(name, wallet, { urls }));
-    return clients.get(name)!;
+    const client = clients.get(name)!;
+    const first = await use(client);
+    if (!isUnknown(first)) return first;
+    unwrap(await ledger.read('collection_get', { name }, {}));
+    const second = await use(client);
+    return isUnknown(second) ? err(fault('NOT_CURRENT', `the node that keeps ${name} is behind`)) : second;
   }
 
   /** A retry waits for the attempt that is under way, so that it finds its version. */
-  async function write(kind: string, call: Call<unknown>, run: () => Promise<Result<Written, Fault>>): Promise<Answer> {
+  async function write(kind: string, call: Call<{ collection: string }>, use: Use<Written>): Promise<Answer> {
     const forbidden = kindFault(call.scopes, kind);
     if (forbidden !== null) throw refusal(forbidden);
+    const run = () => withCollection(call.params.collection, use);
     const writing = (writes.get(call.idempotencyKey) ?? Promise.resolve()).then(run, run);
     writes.set(call.idempotencyKey, writing);
     try {
@@ -112,7 +135,7 @@ export function collectionRoutes(urls: readonly string[], wallet: Signatory): Ro
       answers: { 200: { description: 'Its versions.', schema: valueObject } },
       errors: ERRORS,
       async answer({ params }) {
-        const current = unwrap(await clientOf(params.collection).get(params.key));
+        const current = unwrap(await withCollection(params.collection, client => client.get(params.key)));
         const versions = current.versions.map(({ id, kind, value, author, member, time, erasesAt }) => ({
           id,
           value: kind === 'deletion' ? null : toBase64(value),
@@ -147,7 +170,7 @@ export function collectionRoutes(urls: readonly string[], wallet: Signatory): Ro
         const value = fromBase64(body.value);
         if (value === null) throw invalidAt('/value', 'must be base64, with padding');
         const options = { once, context: params.context, ttlMs: body.ttlMs };
-        return write('collections.put', call, () => clientOf(params.collection).put(params.key, value, options));
+        return write('collections.put', call, client => client.put(params.key, value, options));
       },
     }),
     route({
@@ -164,7 +187,7 @@ export function collectionRoutes(urls: readonly string[], wallet: Signatory): Ro
       answer(call) {
         const { params, idempotencyKey: once } = call;
         const options = { once, context: params.context };
-        return write('collections.delete', call, () => clientOf(params.collection).delete(params.key, options));
+        return write('collections.delete', call, client => client.delete(params.key, options));
       },
     }),
     route({
@@ -183,12 +206,8 @@ export function collectionRoutes(urls: readonly string[], wallet: Signatory): Ro
       },
       errors: ERRORS,
       async answer({ params: { collection: name, prefix, after } }) {
-        const items: string[] = [];
-        for await (const listed of clientOf(name).keys(prefix, { after })) {
-          if (items.length === KEYS_PER_PAGE) return { json: { items, next: items.at(-1) } };
-          items.push(listed.key);
-        }
-        return { json: { items, next: null } };
+        const page = await withCollection(name, client => pageOf(client.keys(prefix, { after })).catch(asResult));
+        return { json: unwrap(page) };
       },
     }),
   ];

@@ -1,8 +1,9 @@
 /** Calls contracts by the names of their functions. */
 import * as v from 'valibot';
+import type { Rpc } from '../../client/rpc/rpc.ts';
 import { AMOUNT_MAX } from '../../ledger/system/tokens/token.ts';
 import type { Address } from '../../ledger/types/address.ts';
-import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import { functionCall, type Invocation, tryOut } from '../../modules/evm/cli/invocation.ts';
 import { amountText, named, note, showing, textLike } from '../../node/rpc/schemas.ts';
 import { type Ledger, recencyParams } from './ledger.ts';
@@ -42,7 +43,7 @@ export type ContractCall = v.InferInput<typeof contractCall>;
 const UNPUBLISHED_HINT = "publish the contract, or give a signature such as 'balanceOf(address) returns (uint256)'";
 
 /** `pointer` is the place of the call in the body. */
-export async function invocationOf({ rpc }: Ledger, call: ContractCall, pointer: string): Promise<Invocation> {
+export async function invocationOf(rpc: Rpc, call: ContractCall, pointer: string): Promise<Invocation> {
   try {
     return await functionCall({ rpc }, call.contract, call.function, call.arguments ?? [], {
       value: BigInt(call.value ?? 0),
@@ -84,10 +85,9 @@ export const contractRoute = (ledger: Ledger, account: Address): Route =>
     answers: { 200: { description: 'The result.', schema: contractResult } },
     errors: ['UNKNOWN_CONTRACT', 'REVERTED', 'HALTED'],
     async answer({ params, body }) {
-      // The client then takes no answer that is older.
-      unwrap(await ledger.read('chain_getBlock', {}, params));
-      const invocation = await invocationOf(ledger, body, '');
-      const output = await tryOut({ rpc: ledger.rpc }, invocation, account);
+      const rpc = await ledger.catchUp(params);
+      const invocation = await invocationOf(rpc, body, '');
+      const output = await tryOut({ rpc }, invocation, account);
       return { json: { result: invocation.decodeResult!(output), output } };
     },
   });

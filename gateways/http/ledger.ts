@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import type { Nodes } from '../../cli/ledger/nodes.ts';
 import type { ChainStatus, MethodName, Methods } from '../../client/api.ts';
 import { CONSISTENCIES, type Consistency } from '../../client/rpc/consistency.ts';
-import type { Rpc } from '../../client/rpc/rpc.ts';
+import { type Rpc, readingLocally } from '../../client/rpc/rpc.ts';
 import { type Fault, type Result, unwrap } from '../../ledger/types/errors.ts';
 import { heightNumber, note, oneOf } from '../../node/rpc/schemas.ts';
 
@@ -33,6 +33,8 @@ export interface Ledger {
     params: Methods[M]['params'],
     recency: Recency,
   ): Promise<Result<Methods[M]['result'], Fault>>;
+  /** For several calls in a row: returns a client that takes no answer older than `read` would. */
+  catchUp(recency: Recency): Promise<Rpc>;
 }
 
 const STATUS_AGE_MS_MAX = 1_000;
@@ -60,5 +62,10 @@ export function createLedger({ rpc, consistency: chosen }: Nodes): Ledger {
     usual = 'current';
     return read(method, params, { ...recency, consistency: usual });
   };
-  return { rpc, status, read };
+
+  async function catchUp(recency: Recency): Promise<Rpc> {
+    unwrap(await read('chain_getStatus', {}, recency));
+    return recency.consistency === 'local' ? readingLocally(rpc) : rpc;
+  }
+  return { rpc, status, read, catchUp };
 }

@@ -51,7 +51,9 @@ export function parseParams(declared: v.ObjectEntries, inPath: object, query: st
   return params;
 }
 
-function complaintOf({ kind, expected, received }: v.BaseIssue<unknown>): string {
+function complaintOf({ kind, type, expected, received, requirement }: v.BaseIssue<unknown>): string {
+  if (type === 'min_length' || type === 'max_length')
+    return `has the length ${received}, and the ${type === 'min_length' ? 'least' : 'most'} is ${requirement}`;
   if (expected === 'never') return 'is no known field';
   if (received === 'undefined') return 'is missing';
   return kind === 'schema'

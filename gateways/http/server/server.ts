@@ -158,8 +158,10 @@ export async function startServer(routes: readonly Route[], options: ServerOptio
 
   async function noRoute(request: FastifyRequest, reply: FastifyReply): Promise<never> {
     await enter(request, reply, true);
-    const [path] = request.url.split('?');
-    const allowed = routes.flatMap(route => (route.path === path ? route.method : [])).join(', ');
+    const parts = request.url.split('?')[0]!.split('/');
+    const fits = (declared: readonly string[]): boolean =>
+      declared.length === parts.length && declared.every((part, i) => part === parts[i] || part.startsWith('{'));
+    const allowed = routes.flatMap(({ path, method }) => (fits(path.split('/')) ? method : [])).join(', ');
     const hint = 'GET / lists the routes';
     if (allowed === '') throw new Problem(404, { code: 'NO_SUCH_ROUTE', message: 'there is no such route', hint });
     reply.header('allow', allowed);

@@ -38,14 +38,24 @@ const listOf = <S extends v.GenericSchema>(operation: S) =>
 
 export const requestBody = listOf(v.strictObject({ kind: v.string(), payload: v.unknown() }));
 
-/** The same with the type of each payload. */
+/** Examples are made from shapes, which do not know the form of every text. One that would be refused is left out. */
+function variantOf(kind: string, payload: v.GenericSchema, check: (example: unknown) => unknown): v.GenericSchema {
+  const variant = v.strictObject({ kind: v.literal(kind), payload });
+  try {
+    check(exampleOf(payload));
+    return showing({ kind, payload: exampleOf(payload) }, variant);
+  } catch (error) {
+    if (error instanceof Problem) return variant;
+    throw error;
+  }
+}
+
+/** {@link requestBody} with the type of each payload. */
 export function typedRequestBody(modules: readonly LedgerModule[]): v.GenericSchema {
-  const payloads = modules.flatMap(({ operations }) =>
-    operations.map(each => [each.kind, payloadSchema(each, true)] as const),
-  );
-  const variants = [...payloads, [CALL_BY_NAME, contractCall] as const].map(([kind, payload]) =>
-    showing({ kind, payload: exampleOf(payload) }, v.strictObject({ kind: v.literal(kind), payload })),
-  );
+  const variants = modules
+    .flatMap(({ operations }) => operations)
+    .map(each => variantOf(each.kind, payloadSchema(each, true), example => encodePayload(each.schema, example, '')));
+  variants.push(variantOf(CALL_BY_NAME, contractCall, example => checked(contractCall, example)));
   const operation = named(
     'Operation',
     'One change of the ledger. `kind` decides what `payload` has.',
@@ -73,10 +83,12 @@ function callStep(payload: unknown, pointer: string): Step {
 
 /** Links come first, so that the caller's operations are the last ones of the transaction. */
 async function operationsOf(steps: readonly Step[], ledger: Ledger): Promise<Operation[]> {
+  // The caller may just have published the contract, or created the token, through another gateway.
+  const rpc = steps.some(({ call }) => call) ? await ledger.catchUp({}) : ledger.rpc;
   const accounts = new Set<Address>();
   const operations: Operation[] = [];
   for (const [i, { operation, call }] of steps.entries()) {
-    const invocation = call && (await invocationOf(ledger, call, `/operations/${i}/payload`));
+    const invocation = call && (await invocationOf(rpc, call, `/operations/${i}/payload`));
     for (const account of invocation?.accounts ?? []) accounts.add(account);
     operations.push(invocation ? callOperation(invocation) : operation);
   }

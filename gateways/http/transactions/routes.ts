@@ -40,10 +40,7 @@ const outcomeObject = named(
       '`pending`: the key has no outcome yet. Send the same request again until it has.',
       oneOf('succeeded', 'pending'),
     ),
-    receipt: note(
-      'null while it is pending, and once the nodes no longer have its block.',
-      nullable(finalReceiptObject),
-    ),
+    receipt: note('null while it is pending, and if the nodes can no longer find it.', nullable(finalReceiptObject)),
   }),
 );
 

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { createComponents } from '../../../gateways/http/openapi/schemas.ts';
 import { parseBody } from '../../../gateways/http/server/json-body.ts';
 import { encodePayload } from '../../../gateways/http/transactions/payload.ts';
+import { typedRequestBody } from '../../../gateways/http/transactions/request.ts';
 import { toHex, utf8 } from '../../../ledger/types/bytes.ts';
-import { findOperation, operationKinds } from '../../../modules/rules.ts';
+import { findOperation, MODULES, operationKinds } from '../../../modules/rules.ts';
 
 const { operations: vectors } = JSON.parse(
   readFileSync(new URL('../../../docs/vectors.json', import.meta.url), 'utf8'),
@@ -22,6 +24,15 @@ function pointerOf(run: () => unknown) {
 it('encodes every operation from the JSON that the API shows', () => {
   expect(new Set(vectors.map(({ kind }: { kind: string }) => kind))).toEqual(new Set(operationKinds()));
   for (const { kind, payload, encoded: expected } of vectors) expect(encoded(kind, payload), kind).toBe(expected);
+});
+
+it('shows only examples of operations that it accepts', () => {
+  const { convert, schemas } = createComponents();
+  convert(typedRequestBody(MODULES), '');
+  const places = schemas.Operation!.discriminator!.mapping;
+  const examples = operationKinds().flatMap(kind => schemas[places[kind]!.split('/').at(-1)!]!.examples ?? []);
+  expect(examples.length).toBeGreaterThan(operationKinds().length / 2);
+  for (const { kind, payload } of examples as { kind: string; payload: unknown }[]) encoded(kind, payload);
 });
 
 it('takes sets in any order, times in any zone, and nothing for null', () => {

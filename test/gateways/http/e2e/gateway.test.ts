@@ -121,6 +121,7 @@ it('says where bad input is, and leaves the key free', async () => {
   expect(await problemOf({ operations: [{ kind: 'tokens.tranfer', payload: {} }] })).toMatchObject({
     hint: expect.stringContaining('tokens.transfer'),
   });
+  expect((await problemOf({ operations: [] })).detail).toBe('/operations has the length 0, and the least is 1');
   expect(await problemOf('{')).toMatchObject({ code: 'PARSE_ERROR' });
   expect(await problemOf(' '.repeat(2 ** 20 + 1))).toMatchObject({ status: 413 });
   for (const [kind, more] of [
@@ -133,6 +134,10 @@ it('says where bad input is, and leaves the key free', async () => {
   expect((await call('/v1/transactions', { body: payment(payee, '1') })).json.code).toBe('IDEMPOTENCY_KEY_MISSING');
   expect((await call('/v1/read/token_list?limit=1.5')).json).toMatchObject({ status: 400, parameter: 'limit' });
   expect((await call('/v1/read/token_get?token=NONE')).json).toMatchObject({ status: 404, code: 'NOT_FOUND' });
+  const posted = await callGateway(`${first.url}/v1/collections/prices/value?key=a`, token, { body: {} });
+  expect([posted.status, posted.headers.get('allow')]).toEqual([405, 'GET, PUT, DELETE']);
+  expect((await callGateway(`${first.url}/%zz`, token)).status).toBe(404);
+  expect((await call('/v1/collections/none/keys')).json).toMatchObject({ status: 404, code: 'NOT_FOUND' });
   expect((await send('mended', payment(payee, '1'))).status).toBe(200);
 });
 

@@ -5,6 +5,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { randomBytes } from '../../../../client/wallet/entropy.ts';
+import { encryptKeys } from '../../../../client/wallet/key-file.ts';
+import { walletFromSecret } from '../../../../client/wallet/wallet.ts';
+import type { SecretKey } from '../../../../ledger/crypto/port.ts';
+import { unwrap } from '../../../../ledger/types/errors.ts';
 import { createKey } from '../../../../node/home/keys.ts';
 import { authKeyPath, loadAuthKey, signToken } from '../../../../node/rpc/auth/local-tokens.ts';
 import type { Scope } from '../../../../node/rpc/auth/scopes.ts';
@@ -27,12 +32,23 @@ export interface GatewayPlan {
 }
 
 /** Does what `auth init` does. */
-export function createAuthHome(parent: string, settings = ''): string {
+export function createAuthHome(parent: string): string {
   const home = join(parent, 'gateway');
   mkdirSync(join(home, 'keys'), { recursive: true });
-  writeFileSync(join(home, 'config.toml'), `[auth]\nlocal = true\n${settings}`);
+  writeFileSync(join(home, 'config.toml'), '[auth]\nlocal = true\n');
   createKey(authKeyPath(home));
   return home;
+}
+
+/** Saves a key as a wallet, beside a new auth home. */
+export async function planFor(parent: string, key: SecretKey, urls: readonly string[]): Promise<GatewayPlan> {
+  const home = createAuthHome(parent);
+  const passphraseFile = join(home, 'passphrase');
+  writeFileSync(passphraseFile, 'only for tests');
+  mkdirSync(join(home, 'wallets'));
+  const text = await encryptKeys(unwrap(walletFromSecret(key)), 'only for tests', randomBytes);
+  writeFileSync(join(home, 'wallets', 'shop.json'), text, { mode: 0o600 });
+  return { home, wallet: 'shop', passphraseFile, authHome: home, urls };
 }
 
 export const tokenFor = (authHome: string, ...scopes: Scope[]): Promise<string> =>
