@@ -16,7 +16,10 @@ function register(gateway: Command): void {
     .option('--port <number>', 'the port to listen on; 0 picks a free one', integer(0, 65_535), 7600)
     .option('--host <address>', 'the address to listen on; other machines need TLS', '127.0.0.1')
     .option(...PASSPHRASE_OPTION)
-    .addHelpText('after', paragraph('Every caller needs a token. gateways/http/README.md describes the routes.'))
+    .addHelpText(
+      'after',
+      paragraph('Every caller needs a token. docs/any-language.md has first programs in Python and Go.'),
+    )
     .addHelpText('after', '\nExample:\n  quorate gateway http --wallet shop --auth-home gateway')
     .action(async (options: RunOptions, command: Command) => {
       const { runGateway } = await import('./run.ts');

@@ -35,7 +35,7 @@ export class HttpConnection {
   /** Connects to the server of `url`. All requests go to the path of `url`. */
   static open(url: string, localAddress?: string): Promise<HttpConnection> {
     const { hostname, port, host, pathname } = new URL(url);
-    const head = `POST ${pathname} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/json\r\nContent-Length: `;
+    const head = `POST ${pathname} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: application/json\r\n`;
     return new Promise((resolve, reject) => {
       const options = { host: hostname, port: Number(port), localAddress };
       const socket = connect(options, () => resolve(new HttpConnection(socket, head)));
@@ -47,10 +47,10 @@ export class HttpConnection {
    * Posts `body` and resolves with the body of the response, whatever its status. Wait for the response before the next
    * call.
    */
-  post(body: Buffer | string): Promise<Buffer> {
+  post(body: Buffer | string, headerLines = ''): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       this.#pending = { resolve, reject };
-      const head = `${this.#head}${Buffer.byteLength(body)}\r\n\r\n`;
+      const head = `${this.#head}${headerLines}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n`;
       if (typeof body === 'string') return this.#socket.write(head + body, 'latin1');
       this.#socket.cork();
       this.#socket.write(head, 'latin1');

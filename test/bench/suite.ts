@@ -79,6 +79,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { clients: 400, transactions: 30_000, validators: VALIDATORS, delayMs: 0 },
     run: benchClients,
   }),
+  gateway: bench({
+    about: 'payments per second of waiting callers through the HTTP gateway, beside the client library',
+    defaults: { clients: 400, transactions: 4_000, validators: VALIDATORS, rounds: 5 },
+    run: async (sizes, progress) => (await import('./http-gateway.ts')).benchHttpGateway(sizes, progress),
+  }),
   latency: bench({
     about: 'time from submission to finality, on an idle network and at half load',
     defaults: { transactions: 300, validators: VALIDATORS, seconds: 20, delayMs: 0 },
