@@ -1,12 +1,14 @@
 /** `quorate export`. */
 import type { Command } from 'commander';
 import type { ModuleCli } from '../cli/module-cli.ts';
+import { addKafkaCommand } from './kafka/command.ts';
 import { addSqlCommand } from './sql/command.ts';
 import { addWebhookCommand } from './webhook/command.ts';
 
 function register(program: Command): void {
   const parent = program.command('export').description('copy the ledger into a database, or send its events elsewhere');
   addSqlCommand(parent);
+  addKafkaCommand(parent);
   addWebhookCommand(parent);
 }
 

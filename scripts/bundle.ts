@@ -4,6 +4,7 @@
  */
 import { existsSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { bundleScripts } from '../explorer/scripts/bundle.ts';
 import { bundleMachine } from '../modules/evm/machine/version-6/bundle.ts';
@@ -15,6 +16,9 @@ const ENTRIES = ['cli/main.ts', 'node/proposer/mining-worker.ts', 'node/signatur
 
 /** Libraries with native code. They look for it relative to their own files, so they cannot be bundled. */
 const NATIVE_LIBRARIES = ['level', 'sodium-native'];
+
+/** The usual entry reads its WebAssembly from a file beside it. */
+const ALIASES = { '@platformatic/wasm-utils': fileURLToPath(import.meta.resolve('@platformatic/wasm-utils/bundled')) };
 
 /** Replaces the directory `target` with `draft`. This is not atomic: for a moment there is no `target`. */
 export function replaceDirectory(target: string, draft: string): void {
@@ -34,6 +38,7 @@ async function bundleEntry(entry: string, dir: string): Promise<string[]> {
     platform: 'node',
     input: join(ROOT, entry),
     external: NATIVE_LIBRARIES,
+    resolve: { alias: ALIASES },
     treeshake: { moduleSideEffects: hasSideEffects },
   });
   // What every start needs goes into one file, as each further one takes half a millisecond.

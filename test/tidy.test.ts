@@ -134,6 +134,11 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /^(node:.+|commander)$/,
   },
   {
+    files: start('gateways/kafka/'),
+    own: start('gateways/(kafka|follower)/', '(cli|node)/', LIBRARY),
+    packages: /^(node:\w+|commander|@platformatic\/kafka)$/,
+  },
+  {
     files: start('gateways/sql/'),
     own: start('gateways/(sql|follower)/', 'cli/', 'modules/tables.ts', LIBRARY),
     packages: /^(node:\w+|commander|pg)$/,
@@ -178,6 +183,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^croner$/, file: /^modules\/supply\/gateway\/subscriptions\/controls\.ts$/ },
   { library: /^sorted-btree$/, file: /^modules\/coordination\/gateway\/namespace\/replica\.ts$/ },
   { library: /^pg$/, file: /^((gateways\/sql\/postgres|cli\/postgres\/pool)\.ts$|modules\/commit\/example\/)/ },
+  { library: /^@platformatic\//, file: /^gateways\/kafka\/client\// },
   { library: /^uplot/, file: /^explorer\/browser\/chart\.ts$/ },
   { library: /^hucre\//, file: /^node\/rpc\/http\/workbook\.ts$/ },
   { library: /^csv-(parse|stringify)(\/.+)?$/, file: /^cli\/input\/csv\.ts$/ },

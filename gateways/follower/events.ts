@@ -47,7 +47,7 @@ export function cursorAfterEvent(id: string): Cursor | null {
 export const idAfterBlock = ({ height, lastBlock }: Cursor): string => `${height - 1}:999999999:${lastBlock}`;
 
 /** The events of a block that match, without those before the cursor. */
-function eventsIn(block: FinalBlock, genesisId: string, filter: EventFilter, from: Cursor): CloudEvent[] {
+export function eventsIn(block: FinalBlock, genesisId: string, filter: EventFilter, from: Cursor): CloudEvent[] {
   const { height, time } = block.header;
   const first = height === from.height ? from.index : 0;
   const events: CloudEvent[] = [];

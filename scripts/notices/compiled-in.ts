@@ -66,6 +66,13 @@ export const COMPILED_IN: Readonly<Record<string, readonly Library[]>> = {
     compiled('github/google/snappy', '1.1.4', 'BSD-3-Clause', `${LEVEL_SOURCES}/snappy/snappy/COPYING`),
   ],
   '@automerge/automerge@3.6.0': AUTOMERGE_CRATES,
+  // The crates that its binary names.
+  '@platformatic/wasm-utils@0.5.0': [
+    ...crates('MIT', 'lz4_flex@0.12.0 twox-hash@2.1.2'),
+    ...crates('BSD-3-Clause', 'snap@1.1.1'),
+    ...crates('MIT OR Apache-2.0', 'dlmalloc@0.2.11'),
+    compiled('github/rust-lang/rust', '01f6ddf75', 'MIT OR Apache-2.0'),
+  ],
   'undici@8.14.1': [compiled('github/nodejs/llhttp', undefined, 'MIT', 'scripts/notices/llhttp.txt')],
   '@chainsafe/as-chacha20poly1305@0.1.0': [ASSEMBLY_SCRIPT],
   '@chainsafe/as-sha256@1.2.5': [ASSEMBLY_SCRIPT],

@@ -74,6 +74,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     defaults: { transactions: TPS_TRANSACTIONS, validators: VALIDATORS },
     run: async (sizes, progress) => (await import('./export.ts')).benchExport(sizes, progress),
   }),
+  kafka: bench({
+    about: 'transfers exported to Kafka per second, beside tps; and memory. Needs Java and Maven',
+    defaults: { transactions: TPS_TRANSACTIONS, validators: VALIDATORS },
+    run: async (sizes, progress) => (await import('./export.ts')).benchKafka(sizes, progress),
+  }),
   clients: bench({
     about: 'transfers per second, and their time to finality, if each client sends one at a time and waits for it',
     defaults: { clients: 400, transactions: 30_000, validators: VALIDATORS, delayMs: 0 },

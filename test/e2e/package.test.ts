@@ -138,8 +138,8 @@ describe('the installed package', () => {
         }
       }
     }
-    // Their adapters require these.
-    expect(imported.add('sodium-native').add('secp256k1')).toEqual(allowed);
+    // Their adapters require the first two, and the client of Kafka the third.
+    expect(imported.add('sodium-native').add('secp256k1').add('mnemonist')).toEqual(allowed);
   });
 });
 
@@ -193,6 +193,9 @@ describe('the command line', () => {
         console.log(unwrap(await rpcClient({ urls: ['${rpcUrl}'] }).call('chain_getStatus', {})).engine);`;
       expect(run(askForEngine)).toBe('pow\n');
       expect(run(`console.log(await (await fetch('${rpcUrl}/scripts/page.js')).text())`)).toContain('proof-check');
+      // The client of Kafka loads some of its parts by itself. A node's port has no TLS, so it gets no further.
+      const exporting = ['export', 'kafka', '--brokers', new URL(rpcUrl).host, '--topic', 't', '--rpc', rpcUrl];
+      expect(() => quorate([...exporting, '--broker-tls'])).toThrow(/KAFKA_TLS_FAILED/);
     } finally {
       quorate(['network', 'down', network]);
     }

@@ -22,6 +22,7 @@ export function startExporter(args: readonly string[], env: Record<string, strin
         expect(child.exitCode, exporter.stderr).toBeNull();
         return exporter.height >= height;
       }),
+    signal: (signal: NodeJS.Signals) => child.kill(signal),
     async kill(signal: NodeJS.Signals = 'SIGKILL') {
       child.kill(signal);
       await closed;

@@ -1,0 +1,158 @@
+/**
+ * Writes events and their cursor in one transaction. After any outage it fences its earlier connection, and begins again
+ * at the cursor that Kafka has.
+ */
+import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { FaultError } from '../../ledger/types/errors.ts';
+import { type BlockBatch, copyInBatches, reconnecting } from '../follower/batches.ts';
+import { type Checkpoint, firstCheckpoint, parseCheckpoint } from '../follower/checkpoint.ts';
+import { CLOUD_EVENT_TYPE, eventsIn } from '../follower/events.ts';
+import { type Cursor, cursorAfter, type FinalBlock } from '../follower/follower.ts';
+import type { EventExport } from '../follower/run.ts';
+import { type Cluster, type KafkaRecord, type Topic, UNAVAILABLE } from './cluster.ts';
+
+export const CURSOR_SUFFIX = '.cursor';
+/** Compaction keeps the last cursor for ever. It leaves out the newest segment, so that is kept small. */
+const CURSOR_CONFIGS = { 'cleanup.policy': 'compact', 'segment.bytes': String(64 * 2 ** 20) };
+const EVENT_HEADERS = { 'content-type': CLOUD_EVENT_TYPE };
+const ANEW = 'begin a new export with another --topic';
+
+interface Stored {
+  readonly checkpoint: Checkpoint;
+  /** The id of the run that has written it. */
+  readonly run: string | undefined;
+}
+
+class Batch implements BlockBatch {
+  readonly records: KafkaRecord[] = [];
+  bytes = 0;
+  next: Cursor;
+  readonly #export: EventExport;
+
+  constructor(eventExport: EventExport, next: Cursor) {
+    this.#export = eventExport;
+    this.next = next;
+  }
+
+  add(block: FinalBlock): void {
+    const { follower, selection } = this.#export;
+    for (const event of eventsIn(block, follower.genesisId, selection.filter, this.next)) {
+      const value = JSON.stringify(event);
+      // No two have the same key, so compaction drops none.
+      this.records.push({ key: event.id, value, headers: EVENT_HEADERS });
+      this.bytes += value.length;
+    }
+    this.next = cursorAfter(block);
+  }
+}
+
+export function exportToKafka(eventExport: EventExport, name: string, connect: () => Promise<Cluster>): Promise<void> {
+  const { follower, selection, report } = eventExport;
+  const cursorName = name + CURSOR_SUFFIX;
+  const run = randomUUID();
+  /** This run and the one that it replaces. Any other has begun later. Null until the cursor is read. */
+  let knownRuns: readonly (string | undefined)[] | null = null;
+  let hasBegun = false;
+  /** Sent, but not reported. */
+  let unconfirmed: Batch | null = null;
+
+  /** Throws unless this run may go on with what Kafka has. Returns null for a new export. */
+  async function check(cluster: Cluster, events: Topic | null, record: KafkaRecord | null): Promise<Stored | null> {
+    if (record === null) {
+      if (hasBegun || (events !== null && (await cluster.hasHadRecords(events)))) throw cursorMissing(name);
+      knownRuns ??= [run];
+      return null;
+    }
+    const checkpoint = parseCheckpoint(record.value, follower, selection, { name: cursorName, anew: ANEW });
+    if (record.headers['topic-id'] !== events?.id) throw otherTopic(name);
+    knownRuns ??= [run, record.headers.run];
+    if (!knownRuns.includes(record.headers.run)) throw fenced(name);
+    return { checkpoint, run: record.headers.run };
+  }
+
+  /** Comes before fencing, so that neither a mistaken command nor a replaced run disturbs the export that runs. */
+  async function openTopics(cluster: Cluster): Promise<{ readonly events: Topic; readonly cursors: Topic }> {
+    const cursors = await cluster.findTopic(cursorName);
+    if (cursors !== null && cursors.cleanupPolicy !== 'compact') throw cursorUnsafe(cursors);
+    const record = cursors && (await cluster.lastRecord(cursors)).committed;
+    const events = await cluster.findTopic(name);
+    await check(cluster, events, record);
+    return {
+      events: events ?? (await cluster.createTopic(name, {})),
+      cursors: cursors ?? (await cluster.createTopic(cursorName, CURSOR_CONFIGS)),
+    };
+  }
+
+  async function copyTo(cluster: Cluster): Promise<void> {
+    const { events, cursors } = await openTopics(cluster);
+    const transact = await cluster.fence(`quorate-export-${name}`);
+    const { committed, isInDoubt } = await cluster.lastRecord(cursors);
+    if (isInDoubt)
+      throw new FaultError({ code: UNAVAILABLE, message: `a transaction in ${cursorName} has not ended`, hint: '' });
+    const stored = await check(cluster, events, committed);
+    const checkpoint = stored?.checkpoint ?? firstCheckpoint(follower, selection);
+
+    function write({ records, next }: Batch): Promise<void> {
+      const value = JSON.stringify({ ...checkpoint, next });
+      const cursor = { key: 'cursor', value, headers: { 'topic-id': events.id, run } };
+      return transact([
+        { topic: events, records },
+        { topic: cursors, records: [cursor] },
+      ]);
+    }
+
+    async function confirm(next: Cursor): Promise<void> {
+      const count = isDeepStrictEqual(unconfirmed?.next, next) ? unconfirmed!.records.length : 0;
+      unconfirmed = null;
+      await report(next, count);
+    }
+
+    async function commit(batch: Batch): Promise<void> {
+      unconfirmed = batch;
+      await write(batch);
+      await confirm(batch.next);
+    }
+
+    const batchAt = (next: Cursor): Batch => new Batch(eventExport, next);
+    // This tells the replaced run to end. And a topic never has events, even aborted ones, before it has a cursor.
+    if (stored?.run !== run) await write(batchAt(checkpoint.next));
+    hasBegun = true;
+    await confirm(checkpoint.next);
+    await copyInBatches(follower, checkpoint.next, {
+      first: batchAt(checkpoint.next),
+      after: ({ next }) => batchAt(next),
+      commit,
+    });
+  }
+
+  return reconnecting(follower, { connect, outage: UNAVAILABLE }, copyTo);
+}
+
+const fenced = (topic: string): FaultError =>
+  new FaultError({
+    code: 'FENCED',
+    message: `another export to ${topic} has taken over`,
+    hint: 'run one export for each topic; nothing is lost or repeated',
+  });
+
+const cursorMissing = (topic: string): FaultError =>
+  new FaultError({
+    code: 'CURSOR_MISSING',
+    message: `${topic} is or was in use, but ${topic}${CURSOR_SUFFIX} has no cursor, so events could be repeated`,
+    hint: `${ANEW}, and with --from after the last event that has arrived`,
+  });
+
+const otherTopic = (topic: string): FaultError =>
+  new FaultError({
+    code: 'OTHER_TOPIC',
+    message: `the cursor in ${topic}${CURSOR_SUFFIX} is of a topic ${topic} that was deleted, so events would be missing`,
+    hint: `delete ${topic}${CURSOR_SUFFIX} too, or ${ANEW}`,
+  });
+
+const cursorUnsafe = ({ name, cleanupPolicy }: Topic): FaultError =>
+  new FaultError({
+    code: 'CURSOR_UNSAFE',
+    message: `${name} has cleanup.policy=${cleanupPolicy}, so retention would delete the cursor`,
+    hint: 'set cleanup.policy=compact for that topic',
+  });

@@ -1,0 +1,30 @@
+/** Runs the export to Kafka for the command line. */
+import type { Context } from '../../cli/context.ts';
+import { usageError } from '../../cli/fault.ts';
+import type { EventOptions } from '../follower/options.ts';
+import { runEventExport } from '../follower/run.ts';
+import { type AccessOptions, readAccess } from './access.ts';
+import { connect } from './client/cluster.ts';
+import { CURSOR_SUFFIX, exportToKafka } from './exporter.ts';
+
+export interface RunOptions extends EventOptions, AccessOptions {
+  readonly topic: string;
+}
+
+/** Kafka takes 249 characters. */
+const TOPIC_LENGTH_MAX = 249 - CURSOR_SUFFIX.length;
+
+export async function runExport(options: RunOptions, context: Context): Promise<void> {
+  const { topic } = options;
+  if (!/^(?!\.\.?$|__)[\w.-]+$/.test(topic) || topic.length > TOPIC_LENGTH_MAX || topic.endsWith(CURSOR_SUFFIX))
+    throw usageError(
+      '--topic is no name for a topic of events',
+      `give up to ${TOPIC_LENGTH_MAX} of A-Z, a-z, 0-9 and ._-, without __ at the start or ${CURSOR_SUFFIX} at the end`,
+    );
+  // Wrong options are reported without waiting for a node.
+  await readAccess(options);
+  await runEventExport(options, context, topic, run =>
+    // The files are read for each connection, as an export outlives its certificate.
+    exportToKafka(run, topic, async () => connect(await readAccess(options), run.follower.callOptions.signal)),
+  );
+}
