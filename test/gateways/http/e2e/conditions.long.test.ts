@@ -3,12 +3,13 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, request } from 'undici';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
 import { runningPid } from '../../../../cli/network/process.ts';
 import { ROLES } from '../../../../ledger/module/operation.ts';
-import { startUserNetwork } from '../../../e2e/command-line.ts';
+import type { Scope } from '../../../../node/rpc/auth/scopes.ts';
+import { runCommand, startUserNetwork } from '../../../e2e/command-line.ts';
 import {
   createTestNetwork,
   SENDER_BASE_UNITS,
@@ -133,6 +134,27 @@ it('pays once through a node that keeps no history', async context => {
   expect((await send('paid', payment(payee, '2'))).json.code).toBe('NAME_TAKEN');
   const { balances } = (await call(`/v1/read/account_get?address=${payee}`)).json;
   expect(balances[0].amount).toBe(String(SENDER_BASE_UNITS + 1n));
+});
+
+it('needs a token of its own at a node, where a scope for a kind allows nothing', async context => {
+  const network = await createTestNetwork(context, { senders: 2, validators: 1 });
+  const { home } = network.nodes[0]!;
+  (await runCommand(['auth', 'init', '--home', home, '--json'])).json();
+  await startAll(network);
+  const plan = await planOf(network);
+  const body = payment(network.senders[1]!.address, '1');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  async function answerWith(...scopes: Scope[]) {
+    vi.stubEnv('QUORATE_AUTH_TOKEN', await tokenFor(home, ...scopes));
+    return (await (await open(plan)).send('paid', body)).json;
+  }
+  expect(await answerWith('read', 'submit:kv.*', 'submit:tokens.*')).toMatchObject({
+    status: 502,
+    code: 'GATEWAY_NOT_ADMITTED',
+    detail: expect.stringContaining('AUTH_SCOPE_MISSING'),
+    final: false,
+  });
+  expect(await answerWith('read', 'submit')).toMatchObject({ status: 'succeeded' });
 });
 
 it('leaves a key free while the budget is spent', async () => {
