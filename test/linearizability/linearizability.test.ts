@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isLinearizable } from './brute-force.ts';
 import { checkLinearizable } from './check.ts';

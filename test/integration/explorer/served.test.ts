@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { routes } from '../../../explorer/routes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';

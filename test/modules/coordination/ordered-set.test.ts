@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';

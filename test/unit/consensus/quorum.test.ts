@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byzantineQuorum, crashQuorum, highestReachedBy, powerOf, weakQuorum } from '../../../consensus/quorum.ts';
 import { TOTAL_POWER_MAX, type ValidatorSet } from '../../../ledger/types/validator.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createAdmissionContext } from '../../../ledger/admission.ts';
 import { appendHistory, type BlockState } from '../../../ledger/block-state.ts';

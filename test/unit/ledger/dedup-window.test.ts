@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sha256 } from '#crypto';
 import { createDedupWindow, extendDedupWindow, finaliseDedupWindow, isRecorded } from '../../../ledger/dedup-window.ts';

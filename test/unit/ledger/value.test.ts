@@ -2,7 +2,7 @@
  * Random operations on tokens, stakes, deals, keys and accounts, by honest and hostile members, with decisions of
  * another ledger whose validators sign anything.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { signConsent } from '../../../client/wallet/consent.ts';
 import type { BlockState } from '../../../ledger/block-state.ts';

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, it, test, vi } from 'vitest';
 import { sign, verify, verifyEach } from '#crypto';
 import { identify, transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';

@@ -1,6 +1,6 @@
 import { type Input, RLP } from '@ethereumjs/rlp';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { machine } from '#evm';
 import { recover, recoverPortably } from '../../../../ledger/crypto/recovery.ts';

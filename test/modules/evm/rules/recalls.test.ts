@@ -1,6 +1,6 @@
 /** Contracts are told the same about recalls as `supply item`, or nothing. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Abi } from 'viem';
 import { describe, expect, it } from 'vitest';
 import { Overlay } from '../../../../ledger/state/overlay.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { idempotencyKeysIn, once, onceKey } from '../../../../modules/kv/client/idempotency.ts';
 import { decodeName } from '../../../../modules/kv/client/idempotency-name.ts';

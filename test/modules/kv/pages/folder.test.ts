@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { RpcCall } from '../../../../explorer/page-handler.ts';
 import { type Bytes, compareText, EMPTY } from '../../../../ledger/types/bytes.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Decimal } from '../../../../modules/supply/rules/epcis/decimal.ts';
 import { type Arrival, addArrival, total, withdraw } from '../../../../modules/supply/rules/lots/arrivals.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';

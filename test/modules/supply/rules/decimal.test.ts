@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import { formatTime, parseTime } from '../../../../ledger/types/timestamp.ts';

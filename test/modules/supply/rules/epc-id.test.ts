@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { canonicalUri, lotOf, readId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { decode } from '../../../../modules/supply/rules/epcis/epc-urn.ts';

@@ -1,5 +1,5 @@
 /** Known attacks by members with events. test/fuzz/supply-events.test.ts looks for unknown ones. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { STATE_KEY_BYTES_MAX } from '../../../../ledger/state/overlay.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';

@@ -1,5 +1,5 @@
 /** Random series of events. Accepted events must leave a consistent state; refused ones must change nothing. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { fromHex } from '../../../../ledger/types/bytes.ts';
@@ -238,7 +238,7 @@ describe('any series of events', () => {
     let accepted = 0;
     let voided = 0;
     fc.assert(
-      fc.property(steps, hours, fc.infiniteStream(fc.nat(5)), (story, times, picks) => {
+      fc.property(steps, hours, fc.iterator(fc.nat(5), { minLength: Infinity }), (story, times, picks) => {
         const ledger = createSupplyLedger(PREFIXES);
         const taken: (readonly [string, Bytes])[] = [];
         for (const [i, step] of story.entries()) {
@@ -299,7 +299,7 @@ describe('any series of events', () => {
     const processes = fc.array(processed, { maxLength: 6 });
     let found = 0;
     fc.assert(
-      fc.property(steps, processes, fc.infiniteStream(fc.nat()), (story, process, picks) => {
+      fc.property(steps, processes, fc.iterator(fc.nat(), { minLength: Infinity }), (story, process, picks) => {
         const ledger = createSupplyLedger(PREFIXES);
         for (const step of process) story.splice(1 + (picks.next().value! % story.length), 0, step);
         const captured = story.map((step, hour) => step(hour));
@@ -337,7 +337,7 @@ describe('any series of events', () => {
   it('allows errors to be declared in any order, or names the dependent events', () => {
     const processes = fc.array(processed, { maxLength: 6 });
     fc.assert(
-      fc.property(steps, processes, fc.infiniteStream(fc.nat()), (story, process, picks) => {
+      fc.property(steps, processes, fc.iterator(fc.nat(), { minLength: Infinity }), (story, process, picks) => {
         const ledger = createSupplyLedger(PREFIXES);
         const records = new Map<string, readonly [string, Bytes]>();
         for (const step of process) story.splice(1 + (picks.next().value! % story.length), 0, step);

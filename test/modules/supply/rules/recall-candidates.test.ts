@@ -1,5 +1,5 @@
 /** The search from the recalls must change how much a look-up reads, and never what it finds. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';

@@ -1,5 +1,5 @@
 /** Timelines must change how much a query reads, and never what it finds. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import type { Chain } from '../../../../ledger/chain.ts';
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatAmount, parseAmount } from '../../../../client/text/amount.ts';
 import { AMOUNT_MAX } from '../../../../ledger/system/tokens/token.ts';

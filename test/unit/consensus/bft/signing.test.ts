@@ -1,5 +1,5 @@
 /** What a signer outside the node signs after what it has signed before. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Message, signed } from '../../../../consensus/bft/messages.ts';
 import { judgeSigning } from '../../../../consensus/bft/signing.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { firstVoteHeight, type Report } from '../../../../consensus/amnesia.ts';
 import { message as codec, MESSAGE_BYTES_MAX } from '../../../../consensus/bft/codec.ts';

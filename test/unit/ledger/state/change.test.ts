@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Changes, headsAt } from '../../../../ledger/state/change.ts';
 import { DIGEST_BYTES } from '../../../../ledger/state/path.ts';

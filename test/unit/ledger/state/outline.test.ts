@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LEAF_ENTRIES_MAX } from '../../../../ledger/state/node.ts';
 import {

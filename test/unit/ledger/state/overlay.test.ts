@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Overlay, STATE_KEY_BYTES_MAX } from '../../../../ledger/state/overlay.ts';
 import { treeFrom, treeRoot, update } from '../../../../ledger/state/tree.ts';

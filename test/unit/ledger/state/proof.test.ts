@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { proveState, type StateProof, stateProof, verifyStateProof } from '../../../../ledger/state/proof.ts';
 import { type Tree, treeFrom, treeRoot } from '../../../../ledger/state/tree.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { cutTree } from '../../../../ledger/state/outline.ts';
 import { proveState } from '../../../../ledger/state/proof.ts';

@@ -1,5 +1,5 @@
 import { bech32, bech32m } from '@scure/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { address, addressBytes, addressText, isAddress } from '../../../../ledger/types/address.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fromHex, LONG_LIVED_SLAB_BYTES, longLivedCopy, utf8 } from '../../../../ledger/types/bytes.ts';
 import { bytes, decode, decodeInPlace, encode, text } from '../../../../ledger/types/codec.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { identify, packTransactions } from '../../../../ledger/crypto/ids.ts';
 import { type Address, address } from '../../../../ledger/types/address.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { bytes as bytesCodec, decode, encode, list } from '../../../../ledger/types/codec.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Bytes, concatBytes } from '../../../../ledger/types/bytes.ts';
 import { createFrameReader, encodeFrames } from '../../../../node/network/framing.ts';

@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { FairQueue, type FairQueueOptions } from '../../../../node/scheduling/fair-queue.ts';
 
@@ -104,20 +104,25 @@ it('either serves or drops each item, once, and leaves no listener on its signal
 
 it('starts all items but those of a caller that runs its most', () => {
   fc.assert(
-    fc.property(arrivals, fc.integer({ min: 1, max: 3 }), fc.infiniteStream(fc.nat()), (items, runningMax, picks) => {
-      const queue = queueOf(items, { runningMax });
-      const running: Item[] = [];
-      const finished: Item[] = [];
-      while (finished.length < items.length) {
-        for (let item = queue.start(); item; item = queue.start()) running.push(item);
-        for (const caller of CALLERS) {
-          const left = of(items, caller).length - of(finished, caller).length;
-          expect(of(running, caller)).toHaveLength(Math.min(left, runningMax));
+    fc.property(
+      arrivals,
+      fc.integer({ min: 1, max: 3 }),
+      fc.iterator(fc.nat(), { minLength: Infinity }),
+      (items, runningMax, picks) => {
+        const queue = queueOf(items, { runningMax });
+        const running: Item[] = [];
+        const finished: Item[] = [];
+        while (finished.length < items.length) {
+          for (let item = queue.start(); item; item = queue.start()) running.push(item);
+          for (const caller of CALLERS) {
+            const left = of(items, caller).length - of(finished, caller).length;
+            expect(of(running, caller)).toHaveLength(Math.min(left, runningMax));
+          }
+          finished.push(...running.splice(picks.next().value % running.length, 1));
+          queue.finish(finished.at(-1)!.caller);
         }
-        finished.push(...running.splice(picks.next().value % running.length, 1));
-        queue.finish(finished.at(-1)!.caller);
-      }
-    }),
+      },
+    ),
   );
 });
 

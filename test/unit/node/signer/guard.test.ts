@@ -1,6 +1,6 @@
 /** A hacked node against the guard of a signer whose disk fails and which crashes at any moment. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { publicKeyOf, verify } from '#crypto';
 import { asExternalKey } from '../../../../client/wallet/signing-key.ts';

@@ -1,7 +1,7 @@
 /** Compares a state that is larger than its cache with one that is all in memory. */
 
 import { closeSync, ftruncateSync, readFileSync, writeSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { below, rng } from '../../../../consensus/rng.ts';
 import { cutTree } from '../../../../ledger/state/outline.ts';

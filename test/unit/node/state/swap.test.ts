@@ -1,5 +1,5 @@
 import { closeSync, ftruncateSync, readdirSync, writeSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SwapPointer } from '../../../../ledger/state/pager.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';

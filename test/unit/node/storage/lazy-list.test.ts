@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { toHex } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted, encode, list } from '../../../../ledger/types/codec.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';

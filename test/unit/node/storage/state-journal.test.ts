@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import { BUCKET } from '../../../../node/storage/level/database-keys.ts';

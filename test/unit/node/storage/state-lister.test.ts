@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import { eventIndex } from '../../../../modules/supply/indexes/event-index.ts';

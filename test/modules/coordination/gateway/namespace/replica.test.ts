@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { EMPTY } from '../../../../../ledger/types/bytes.ts';
 import { type Logged, Replica } from '../../../../../modules/coordination/gateway/namespace/replica.ts';

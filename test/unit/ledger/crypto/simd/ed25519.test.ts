@@ -1,6 +1,6 @@
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, numberToBytesLE } from '@noble/curves/utils.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import sodium from 'sodium-native';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { BATCH_MIN } from '../../../../../ledger/crypto/ed25519.ts';

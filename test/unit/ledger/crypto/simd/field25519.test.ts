@@ -1,5 +1,5 @@
 import { numberToBytesLE } from '@noble/curves/utils.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createCurve } from '../../../../../ledger/crypto/simd/edwards25519.ts';
 import {

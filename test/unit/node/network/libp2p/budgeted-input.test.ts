@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { budgetInput, INPUT_PIECE_BYTES } from '../../../../../node/network/libp2p/budgeted-input.ts';
 

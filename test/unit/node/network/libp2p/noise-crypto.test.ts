@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { pureJsCrypto as reference } from '@libp2p/noise';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../../../../ledger/types/bytes.ts';
 import { sodiumNoiseCrypto } from '../../../../../node/network/libp2p/noise-crypto.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Receipt } from '../../../../../ledger/types/receipt.ts';
 import { runToCompletion } from '../../../../../ledger/types/support/coroutine.ts';

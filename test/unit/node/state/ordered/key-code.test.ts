@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareText } from '../../../../../ledger/types/bytes.ts';
 import { CODE_BYTES_MAX, decodeKey, encodeKey } from '../../../../../node/state/ordered/key-code.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sha256Hex } from '#crypto';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';

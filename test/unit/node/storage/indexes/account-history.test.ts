@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { accountAddress } from '../../../../../ledger/crypto/keys.ts';
 import { type Address, address, addressBytes } from '../../../../../ledger/types/address.ts';

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { InvariantError } from '../../../../../ledger/types/assert.ts';
 import { type Bytes, concatBytes, fromHex, utf8 } from '../../../../../ledger/types/bytes.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BUCKET } from '../../../../../node/storage/level/database-keys.ts';
 import { type Level, openLevel } from '../../../../../node/storage/level/level.ts';

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { blockId } from '../../../../../ledger/crypto/ids.ts';
 import { manifest } from '../../../../../ledger/snapshot.ts';
