@@ -1264,7 +1264,10 @@ export interface NodeInfo {
     readonly view: number;
     readonly phase: string;
     readonly leader: string | null;
-    /** Validators that have not been heard from lately. */
+    /**
+     * Validators that have not been heard from lately. Under `raft` and `paxos` only the leader knows them:
+     * ask others with `node_pollValidators`.
+     */
     readonly missing: readonly string[];
     /** Under `pbft` and `pos`: validators whose last three turns to propose have timed out. */
     readonly late: readonly string[];
@@ -2617,6 +2620,14 @@ export interface Methods {
     {
       readonly level: 'trace' | 'debug' | 'info' | 'warn' | 'error';
       readonly previous: 'trace' | 'debug' | 'info' | 'warn' | 'error';
+    }
+  >;
+  /** Asks each validator whether it can vote now. It waits three seconds for those that do not answer. */
+  readonly node_pollValidators: Method<
+    None,
+    {
+      /** Validators that cannot vote, or are not connected to this node directly. There are none under `pow`. */
+      readonly silent: readonly string[];
     }
   >;
   /** Makes this node of a standby pair the primary, and returns when it is. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import v8 from 'node:v8';
 import { Argument, type Command, Option } from 'commander';
 import { publicKeyOf } from '#crypto';
-import type { ParameterValue, ProposalState, ValidatorState } from '../../client/api.ts';
+import type { NodeInfo, ParameterValue, ProposalState, ValidatorState } from '../../client/api.ts';
 import { everyItem } from '../../client/reading/pages.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
@@ -73,7 +73,7 @@ export function registerNode(program: Command): void {
       const { urls, output } = contextOf(command);
       const { rpc } = nodesAt(urls, 'local');
       const status = unwrap(await rpc.call('chain_getStatus', {}));
-      const info = unwrap(await rpc.call('node_getInfo', {}));
+      const info = await infoOf(rpc, status.faultModel);
       const peers = unwrap(await everyItem(rpc, 'node_getPeers', {}));
       const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
       const answer = { chain: status, ...(await governanceOf(rpc)), node: info, peers };
@@ -111,6 +111,16 @@ export function registerNode(program: Command): void {
     .action(verify);
   registerBackup(node);
   registerStandby(node);
+}
+
+/** A follower under `raft` or `paxos` hears only from its leader, so it has to ask who is missing. */
+async function infoOf(rpc: Rpc, faultModel: string): Promise<NodeInfo> {
+  const info = unwrap(await rpc.call('node_getInfo', {}));
+  if (faultModel !== 'crash' || info.validatorKey === null) return info;
+  const polled = await rpc.call('node_pollValidators', {});
+  if (!polled.ok && polled.error.code === 'METHOD_NOT_FOUND') return info;
+  const others = unwrap(polled).silent.filter(key => key !== info.validatorKey);
+  return { ...info, consensus: { ...info.consensus, missing: [...new Set([...info.consensus.missing, ...others])] } };
 }
 
 interface Governance {

@@ -1,7 +1,10 @@
 /** `genesis assemble`: makes the genesis of a new network from the cards of its founders. */
+
 import { statSync } from 'node:fs';
 import { accountAddress, publicKeyText } from '../../ledger/crypto/keys.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
+import { isFixed } from '../../ledger/system/validators/parameter-change.ts';
+import { PARAMETER_RANGES } from '../../ledger/system/validators/parameter-ranges.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
 import { endpointText } from '../../node/home/config.ts';
@@ -34,6 +37,7 @@ const STAKE_BASE_UNITS = 10_000_000n;
 export function assemble({ output }: Context, paths: readonly string[], options: AssembleOptions): void {
   const { out } = options;
   const basics = basicsOf(options);
+  checkRanges(basics);
   if (paths.length > CARDS_MAX)
     throw usageError(
       `a genesis takes at most ${CARDS_MAX} cards`,
@@ -54,6 +58,22 @@ export function assemble({ output }: Context, paths: readonly string[], options:
   const summary = summaryOf(earlier ?? fresh);
   const next = `Send ${out} to each organisation, which runs:\n  ${COMMAND} genesis join ${quoted(out)} --home NODE`;
   output.answer({ file: out, ...summary }, () => `${summaryText(summary)}\n\n${next}`);
+}
+
+/** Throws PARAMETER_OUT_OF_RANGE for a value that a vote could not set either, as it could halt the network. */
+function checkRanges({ engine, params, limits }: NetworkBasics): void {
+  for (const [section, values] of Object.entries({ consensus: params, limits }))
+    for (const [key, value] of Object.entries<number>(values ?? {})) {
+      const name = `${section}.${key}`;
+      if (isFixed(name, engine)) continue;
+      const { min, max } = PARAMETER_RANGES.get(name)!;
+      if (value >= min && value <= max) continue;
+      throw new FaultError({
+        code: 'PARAMETER_OUT_OF_RANGE',
+        message: `${key}=${value} could halt the network`,
+        hint: `choose a value from ${min} to ${max}; times are in milliseconds, and sizes in bytes`,
+      });
+    }
 }
 
 /** Throws CARD_DUPLICATE if two cards share what must belong to one organisation. */

@@ -50,6 +50,11 @@ export function joinNetwork({ home, output }: Context, path: string, options: Jo
   install();
   changeConfig?.();
   noteWhatIsLeft(home, card, isChanged, output);
+  if (!isFounder)
+    output.warn(
+      'this is how the network began: votes may have changed its validators, engine and limits since, ' +
+        'so check them with quorate node status once the node has caught up',
+    );
   const next = [
     'Compare the genesis id with the other organisations over a separate channel, such as a call.',
     ...(isFounder ? [] : [`Have an administrator admit ${card.member}, with the card ${cardId(card)}.`]),

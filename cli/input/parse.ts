@@ -106,13 +106,16 @@ export function parseNamedNumbers(
   names: readonly string[],
 ): Readonly<Record<string, number>> {
   const pairs = texts.map(text => {
-    const [, name = '', value] = /^([A-Za-z]*)=(\d{1,15})$/.exec(text) ?? [];
+    const [, name = '', value] = /^([A-Za-z.]*)=(\d{1,15})$/.exec(text) ?? [];
     if (value === undefined)
-      throw usageError(`${JSON.stringify(text)} is not of the form name=number`, `such as ${names[0]}=1`);
+      throw usageError(
+        `${JSON.stringify(text)} is not of the form name=number`,
+        'give a whole number without a unit: milliseconds for times, and bytes for sizes',
+      );
     if (!names.includes(name))
       throw usageError(
         `there is no parameter ${JSON.stringify(name)}`,
-        didYouMean(name, names, `one of ${names.join(', ')}`),
+        didYouMean(name.split('.').at(-1)!, names, `one of ${names.join(', ')}`),
       );
     return [name, Number(value)];
   });

@@ -93,7 +93,7 @@ export class Vault {
         serverFault(this.address, own) ?? {
           code: 'VAULT_DENIED',
           message: `the token may not ${body ? 'update' : 'read'} ${path} in the vault at ${this.address}`,
-          hint: 'check the name of the key, and give the token the policy of docs/vault.md',
+          hint: 'check the name of the key, and that the token has the policy of docs/vault.md for this key; creating a key needs the token of an administrator',
         }
       );
     return {

@@ -65,7 +65,7 @@ const STALLED_DISK =
 
 const withoutSigner = (fault: string): string =>
   `a validator that does not vote, because its signer does not sign: ${fault}; ` +
-  'start the signer that validator.signer names, and stop every other node that uses it: this node continues by itself';
+  'this node continues by itself once the signer that validator.signer names runs, has its key, and serves no other node';
 
 /** What each code says about the node. Codes are part of the API: monitoring relies on them. */
 export const UNREADY_CODES = {

@@ -26,6 +26,8 @@ export interface ReadIndexPorts {
 export interface ReadIndex {
   /** Resolves to true once this node has all blocks that were final at the call, or to false after a timeout. */
   confirm(): Promise<boolean>;
+  /** Asks each validator once. Resolves to those that do not answer: they are not connected, or cannot vote. */
+  rollCall(): Promise<readonly NodeId[]>;
   /** Must be called for each final block. */
   finalised(): void;
   stop(): void;
@@ -44,6 +46,8 @@ export function createReadIndex(ports: ReadIndexPorts): ReadIndex {
   /** A validator that is silent must not collect questions. */
   const asked = new Set<NodeId>();
   let retry: NodeJS.Timeout | undefined;
+  /** Shared by all who ask meanwhile, for the same reason. */
+  let rollCall: Promise<readonly NodeId[]> | null = null;
 
   function createRound(): Round {
     const round: Round = {
@@ -95,7 +99,15 @@ export function createReadIndex(ports: ReadIndexPorts): ReadIndex {
     if (power >= ports.rule.quorum(totalPower(validators))) end(current, true);
   }
 
+  async function callRoll(): Promise<readonly NodeId[]> {
+    const keys = ports.final().validators.map(({ key }) => key);
+    const answers = await Promise.all(keys.map(key => ports.ask(key)));
+    rollCall = null;
+    return keys.filter((_, i) => answers[i] === null);
+  }
+
   return {
+    rollCall: () => (rollCall ??= callRoll()),
     confirm() {
       next ??= createRound();
       const { promise } = next;

@@ -1,7 +1,7 @@
 /** Says what a network tolerates under another engine, and refuses a move after which it would stand still. */
 
 import { isChecked, type SigningContext } from '../../../cli/module.ts';
-import type { NodeInfo, Peer, ValidatorState } from '../../../client/api.ts';
+import type { NodeInfo, ValidatorState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { toleratesLess } from '../../../ledger/system/validators/engine-change.ts';
 import { CERTIFICATE_RULES, quorumForEngine } from '../../../ledger/types/certificate.ts';
@@ -50,15 +50,8 @@ function checkNoStandby({ standbyRole }: NodeInfo, engine: string): void {
   });
 }
 
-function checkQuorumVoting(
-  self: NodeInfo,
-  peers: readonly Peer[],
-  validators: readonly ValidatorState[],
-  engine: string,
-): void {
-  const { voting, missing } = self.consensus;
-  const connected = new Set([...(voting ? [self] : []), ...peers].map(node => node.validatorKey));
-  const isVoting = ({ key }: ValidatorState) => connected.has(key) && !missing.includes(key);
+function checkQuorumVoting(silent: readonly string[], validators: readonly ValidatorState[], engine: string): void {
+  const isVoting = ({ key }: ValidatorState) => !silent.includes(key);
   const needed = quorumForEngine(engine)(powerOf(validators));
   const present = powerOf(validators.filter(isVoting));
   if (present >= needed) return;
@@ -70,7 +63,7 @@ function checkQuorumVoting(
       `validators that are connected to this node and vote have ${present}, itself included; the others: ` +
       away.join(', '),
     hint:
-      'start those first, and wait until quorate node status lists them; ' +
+      'start those first, and wait until their nodes are ready; ' +
       'if they vote and are connected to the others, give --anyway',
   });
 }
@@ -85,5 +78,5 @@ export async function reviewEngineChange(context: SigningContext, engine: string
   if (!isChecked(options)) return;
   const self = unwrap(await rpc.call('node_getInfo', {}));
   checkNoStandby(self, engine);
-  checkQuorumVoting(self, unwrap(await everyItem(rpc, 'node_getPeers', {})), validators, engine);
+  checkQuorumVoting(unwrap(await rpc.call('node_pollValidators', {})).silent, validators, engine);
 }

@@ -79,6 +79,8 @@ export async function checkQuorumConnected({ rpc, chainInfo, output }: SigningCo
   const connected = new Map([self, ...peers].map(peer => [peer.validatorKey, peer.rulesVersionMax]));
   if (change.type === 'rules') return checkReleases(before, connected, quorum, change.version);
   if (change.type === 'add') await checkKeyInUse(rpc, change, [self, ...peers], before);
+  // A validator that is connected may still be unable to vote, as after a restore.
+  for (const key of unwrap(await rpc.call('node_pollValidators', {})).silent) connected.delete(key);
   const connectedPower = (validators: readonly ValidatorState[]) =>
     powerOf(validators.filter(validator => connected.has(validator.key)));
   const hasQuorum = (validators: readonly ValidatorState[]) =>
@@ -110,7 +112,7 @@ export async function checkQuorumConnected({ rpc, chainInfo, output }: SigningCo
     message:
       'this change could stop the network: ' +
       `afterwards a block needs a voting power of ${quorum(powerOf(after))}, and the validators ` +
-      `that this node is connected to have ${connectedPower(after)}, itself included; not connected: ` +
+      `that this node is connected to have ${connectedPower(after)}, itself included; not connected or not voting: ` +
       `${missing.join(', ')}`,
     hint:
       newKey === null

@@ -2,10 +2,11 @@ import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { NODE_ROLES } from '../../../ledger/system/members/network-node.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
-import { ok } from '../../../ledger/types/errors.ts';
+import { err, ok } from '../../../ledger/types/errors.ts';
 import { formatTimestamp } from '../../json.ts';
 import type { MemberRecord } from '../../membership/membership.ts';
 import { MEMBER_STATES } from '../../membership/state.ts';
+import type { ReadIndex } from '../../read-index/read-index.ts';
 import { VERSION } from '../../version.ts';
 import { memberText } from '../accounts.ts';
 import { type Method, method } from '../method.ts';
@@ -57,5 +58,27 @@ export const getMembers = (members: () => readonly MemberRecord[]): Method =>
       const sorted = members().toSorted((a, b) => compareText(a.nodeKey, b.nodeKey));
       const { items, next } = memoryPage(sorted, ({ nodeKey }) => nodeKey, request);
       return ok({ items: items.map(present), next });
+    },
+  });
+
+const POLL_COST = 20;
+
+export const pollValidators = (readIndex: Pick<ReadIndex, 'rollCall'> | null): Method =>
+  method({
+    name: 'node_pollValidators',
+    summary: 'Asks each validator whether it can vote now. It waits three seconds for those that do not answer.',
+    cost: String(POLL_COST),
+    params: {},
+    result: v.object({
+      silent: note(
+        'Validators that cannot vote, or are not connected to this node directly. There are none under `pow`.',
+        v.array(keyText),
+      ),
+    }),
+    async handler(_, context) {
+      const refusal = context.charge(POLL_COST - 1);
+      if (refusal !== null) return err(refusal);
+      const silent = (await readIndex?.rollCall()) ?? [];
+      return ok({ silent: silent.map(publicKeyText) });
     },
   });

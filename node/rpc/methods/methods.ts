@@ -14,6 +14,7 @@ import type { NodeReader, PoolReader, Prover, Submitter } from '../ports.ts';
 import { subscriptionApi } from '../subscriptions/subscription.ts';
 import { accountMethods } from './account.ts';
 import { chainMethods } from './chain.ts';
+import { pollValidators } from './membership.ts';
 import { mempoolMethods } from './mempool.ts';
 import { nodeMethods } from './node.ts';
 import { promote } from './standby.ts';
@@ -51,7 +52,7 @@ export interface MethodPorts extends ModulePorts {
   readonly log: LogLevel;
   readonly lag: Lag;
   /** null if no block is ever certain under the engine. */
-  readonly readIndex: Pick<ReadIndex, 'confirm'> | null;
+  readonly readIndex: Pick<ReadIndex, 'confirm' | 'rollCall'> | null;
 }
 
 /** Returns all methods of the API: those of the node, and those of the modules. */
@@ -68,6 +69,7 @@ export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Meth
     ...modules.flatMap(module => module.methods?.({ chain, state, submitter, pool, node, feedOf, services }) ?? []),
     ...mempoolMethods(pool),
     ...nodeMethods(node, ports.log),
+    pollValidators(ports.readIndex),
     promote(node, chain),
     ...subscriptions,
   ].map(method => withConsistency(method, { chain, lag, readIndex: ports.readIndex }));

@@ -35,7 +35,10 @@ const consensusObject = v.object({
   view: countNumber,
   phase: textLike('idle'),
   leader: nullable(keyText),
-  missing: note('Validators that have not been heard from lately.', showing([], v.array(keyText))),
+  missing: note(
+    'Validators that have not been heard from lately. Under `raft` and `paxos` only the leader knows them: ask others with `node_pollValidators`.',
+    showing([], v.array(keyText)),
+  ),
   late: note(
     'Under `pbft` and `pos`: validators whose last three turns to propose have timed out.',
     showing([], v.array(keyText)),

@@ -197,6 +197,8 @@ describe('genesis assemble', () => {
     rmSync(at('harbour/keys/validator.key'));
     await makeCard('harbour', '--observer');
     expectError(await assemble(FOUNDERS, '--administrator', 'harbour'), 'USAGE', 'has no card');
+    expectError(await assemble(FOUNDERS, '--params', 'viewTimeoutMs=2'), 'PARAMETER_OUT_OF_RANGE', 'from 500 to');
+    expectError(await assemble(FOUNDERS, '--limits', 'limits.operationsMax=20'), 'USAGE', 'did you mean');
     const options = ['--administrator', 'west', '--administrator', 'harbour', '--limits', 'operationsMax=50'];
     await assemble(['harbour', ...FOUNDERS], ...options);
     const joined = await quorate('genesis', 'join', at('new.json'), '--home', at('harbour'), '--json');

@@ -34,7 +34,7 @@ describe('a wrong command line ends with exit code 2, one line on stderr and not
     [
       'a parameter without a number',
       ['network', 'create', '--out', 'x', '--params', 'driftMs'],
-      /such as viewTimeoutMs=1/,
+      /a whole number without a unit/,
     ],
     ['an invalid URL', ['node', 'status', '--rpc', 'localhost'], /is not a valid URL; write it like/],
     [

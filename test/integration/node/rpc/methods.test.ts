@@ -634,6 +634,13 @@ test('subscribe delivers items that match the schema of their topic, and unsubsc
   socket.close();
 });
 
+test('node_pollValidators names the validators that do not answer', async () => {
+  const { items } = await rpc.call('validator_list', {});
+  const { silent } = await rpc.call('node_pollValidators', {});
+  expect(silent).toHaveLength(1);
+  expect(items.map(({ key }: { key: string }) => key)).toContain(silent[0]);
+});
+
 // openrpc.test.ts calls the first, rpc.discover.
 test('every method of the node itself is called successfully by a test above', () => {
   expect(rpc.untested(methods(rpc.ledger, []).slice(1))).toEqual([]);

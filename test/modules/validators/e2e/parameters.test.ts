@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { stopNode } from '../../../../cli/network/process.ts';
+import { runningPid, stopNode } from '../../../../cli/network/process.ts';
 import { openWallet } from '../../../../cli/wallet/store.ts';
 import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
 import {
@@ -123,8 +123,15 @@ it('a move to an engine that tolerates less says so, and one without its quorum 
   await vote(proposed.json<{ id: string }>().id);
   const back = await propose('engine', 'pbft');
   expect(await text('validators', 'parameters')).toMatch(/^engine +pbft from height 1, then raft from height \d+$/m);
+  // It stays connected.
+  const frozen = runningPid(network.homes[1]!)!;
+  process.kill(frozen, 'SIGSTOP');
+  try {
+    expect(await expectRefusal(['validators', 'vote', back, ...as('org1')])).toBe('QUORUM_AWAY');
+    expect(await text('node', 'status')).toMatch(/^ +missing\n +- .+ node1 of org1$/m);
+  } finally {
+    process.kill(frozen, 'SIGCONT');
+  }
   await stopNode(network.homes[1]!);
-  await eventually('node0 misses node1', async () => unwrap(await rpc.call('node_getPeers', {})).items.length === 0);
-  expect(await expectRefusal(['validators', 'vote', back, ...as('org1')])).toBe('QUORUM_AWAY');
   expect(await expectRefusal(['node', 'standby', 'create', '--home', network.homes[1]!])).toBe('SIGNER_ENGINE');
 });

@@ -30,7 +30,7 @@ function setup() {
     index.finalised();
     await vi.advanceTimersByTimeAsync(0);
   }
-  return { read, answer, finalise, ask, isAhead };
+  return { read, answer, finalise, ask, isAhead, index, questions };
 }
 
 it('a liar and a slow validator that name an old height do not hide a block', async () => {
@@ -85,4 +85,14 @@ it('without a quorum all reads end in time, and a silent validator is asked once
   expect(outcomes).toEqual([{ isConfirmed: false }, { isConfirmed: false }]);
   expect(ask.mock.calls.filter(([validator]) => validator === key(4))).toHaveLength(1);
   expect(vi.getTimerCount()).toBe(0);
+});
+
+it('a roll call names those that do not answer, and asks once for all who wait', async () => {
+  const { index, answer, ask, questions } = setup();
+  const calls = [index.rollCall(), index.rollCall()];
+  await answer({ 1: 10, 2: 9, 4: 11 });
+  questions.get(key(3))!(null);
+  expect(await Promise.all(calls)).toEqual([[key(3)], [key(3)]]);
+  void index.rollCall();
+  expect(ask).toHaveBeenCalledTimes(8);
 });

@@ -486,7 +486,7 @@ export function memoryLedger() {
   return {
     scheduler: testScheduler(),
     log: { level: 'info' },
-    readIndex: { confirm: async () => true },
+    readIndex: { confirm: async () => true, rollCall: async () => [validators[1]!.key] },
     chain,
     submitter,
     state,

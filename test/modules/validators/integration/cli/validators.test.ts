@@ -24,6 +24,7 @@ const answers: Record<string, () => unknown> = {
   }),
   node_getInfo: () => ({ validatorKey: keyOf(1) }),
   node_getPeers: () => ({ items: [{ validatorKey: keyOf(2) }, { validatorKey: null }], next: null }),
+  node_pollValidators: () => ({ silent: [] }),
   validator_list: () => ({ items: validators.slice(0, 2), next: null }),
   validator_listProposals: () => ({
     items: [{ id: proposal, change: { type: 'add', ...validators[2] } }],
