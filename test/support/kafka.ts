@@ -1,4 +1,4 @@
-/** Apache Kafka for long tests: one broker in KRaft mode, on loopback. Needs Java and Maven. */
+/** Apache Kafka for long tests: brokers in KRaft mode, on loopback. Needs Java and Maven. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -13,9 +13,16 @@ const VERSION = '4.4.0';
 const JAVA_OPTIONS = ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 const START_MS_MAX = 300_000;
 
+interface Cluster {
+  readonly id: string;
+  readonly controller: string;
+}
+
 export interface KafkaOptions {
   /** Further listeners: the security protocol of each name, and the host that it advertises. */
   readonly listeners?: Readonly<Record<string, { readonly protocol: string; readonly host?: string }>>;
+  /** Makes it a further broker, with this number, of the cluster whose first broker is also the controller. */
+  readonly joins?: { readonly cluster: Cluster; readonly nodeId: number };
   readonly settings?: Readonly<Record<string, string | number>>;
 }
 
@@ -38,14 +45,20 @@ export async function startKafka(directory: string, options: KafkaOptions = {}) 
   const names = Object.keys(listeners);
   const ports = await choosePorts(0, names.length);
   const addressOf = (name: string, host = '127.0.0.1') => `${host}:${ports[names.indexOf(name)]!.rpc}`;
+  const { joins } = options;
+  const cluster: Cluster = joins?.cluster ?? {
+    id: randomBytes(16).toString('base64url'),
+    controller: addressOf('CONTROLLER'),
+  };
+  const served = joins ? names.slice(1) : names;
   const settings = {
-    'process.roles': 'broker,controller',
-    'node.id': 1,
-    'controller.quorum.voters': `1@${addressOf('CONTROLLER')}`,
+    'process.roles': joins ? 'broker' : 'broker,controller',
+    'node.id': joins?.nodeId ?? 1,
+    'controller.quorum.voters': `1@${cluster.controller}`,
     'controller.listener.names': 'CONTROLLER',
     'inter.broker.listener.name': 'OPEN',
-    listeners: names.map(name => `${name}://${addressOf(name)}`),
-    'advertised.listeners': names.map(name => `${name}://${addressOf(name, listeners[name]!.host)}`),
+    listeners: served.map(name => `${name}://${addressOf(name)}`),
+    'advertised.listeners': served.map(name => `${name}://${addressOf(name, listeners[name]!.host)}`),
     'listener.security.protocol.map': names.map(name => `${name}:${listeners[name]!.protocol}`),
     'log.dirs': join(directory, 'kafka-data'),
     'log.cleaner.dedupe.buffer.size': 2 ** 23,
@@ -81,7 +94,7 @@ export async function startKafka(directory: string, options: KafkaOptions = {}) 
     }
   }
 
-  await run('kafka.tools.StorageTool', `format -c ${properties} --cluster-id=${randomBytes(16).toString('base64url')}`);
+  await run('kafka.tools.StorageTool', `format -c ${properties} --cluster-id=${cluster.id}`);
   await start();
   const address = addressOf('OPEN');
   const tool = (main: string, args: string) => run(main, `--bootstrap-server ${address} ${args}`);
@@ -89,6 +102,7 @@ export async function startKafka(directory: string, options: KafkaOptions = {}) 
     /** Of a listener without TLS or login. */
     address,
     addressOf,
+    cluster,
     run,
     tool,
     start,

@@ -74,7 +74,8 @@ it('Kafka has every event once and in order after the exporter, the broker and t
   const access = ['--broker-ca', authority.cert, '--sasl', 'plain', '--user', 'exporter'];
   const events = await campaign(context, {
     args: ['kafka', '--brokers', kafka.addressOf('SECURE'), '--topic', 'ledger', ...access],
-    env: { QUORATE_KAFKA_PASSWORD: PASSWORD },
+    // The package has no native CRC-32C, unlike a checkout.
+    env: { QUORATE_KAFKA_PASSWORD: PASSWORD, NAPI_RS_NATIVE_LIBRARY_PATH: 'absent' },
     everyMs: 10,
     async crash() {
       await kafka.kill();

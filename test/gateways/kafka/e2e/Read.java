@@ -8,7 +8,9 @@ void main(String[] args) {
   Map<String, Object> settings = Map.of("bootstrap.servers", args[0], "isolation.level", "read_committed");
   var out = new PrintStream(new BufferedOutputStream(System.out), false, StandardCharsets.UTF_8);
   try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
-    var partitions = consumer.partitionsFor(args[1]).stream().map(each -> new TopicPartition(args[1], each.partition())).toList();
+    var partitions = consumer.partitionsFor(args[1]).stream()
+        .map(each -> new TopicPartition(args[1], each.partition()))
+        .toList();
     consumer.assign(partitions);
     consumer.seekToBeginning(partitions);
     var ends = consumer.endOffsets(partitions);
