@@ -16,6 +16,7 @@ export { isResponding } from '../node/rpc/http/response.ts';
 export { VERSION } from '../node/version.ts';
 export { type Listener, listen } from './auth/listener.ts';
 export { type Access, admit, checkHost, loadAuthSettings, openAccess } from './gateway/access.ts';
+export { receiveBody } from './gateway/body.ts';
 export { createGatewayApp, listenAt, type RunningGateway } from './gateway/server.ts';
 export { createWarningLimit } from './output/warnings.ts';
 export { createPool, type Pool } from './postgres/pool.ts';

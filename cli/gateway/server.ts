@@ -15,6 +15,8 @@ const CONNECTIONS_MAX = 2_048;
  * the request is lost to a client that does not repeat a POST.
  */
 const KEEP_ALIVE_MS = 75_000;
+/** Without them, callers that never finish their headers would keep a connection. */
+const HEADER_TIMEOUTS = { headersTimeout: 10_000, connectionsCheckingInterval: 5_000 };
 
 /** Its routes read their bodies themselves, after all checks. */
 export function createGatewayApp(
@@ -23,7 +25,7 @@ export function createGatewayApp(
   appOptions: FastifyServerOptions,
   serverOptions: ServerOptions = {},
 ): FastifyInstance {
-  const options = { keepAliveTimeout: KEEP_ALIVE_MS, ...serverOptions };
+  const options = { keepAliveTimeout: KEEP_ALIVE_MS, ...HEADER_TIMEOUTS, ...serverOptions };
   const app = fastify({
     serverFactory: listener => createPlainServer(options, scheduler, listener, access.guard?.tls),
     forceCloseConnections: true,

@@ -10,7 +10,6 @@ import { isCollectionName, NAME_FORM } from '../../modules/collections/rules/col
 import { isKey, KEY_FORM, VALUE_BYTES_MAX } from '../../modules/collections/rules/version.ts';
 import { fault } from '../../node/errors.ts';
 import { fromBase64, toBase64 } from '../../node/json.ts';
-import { kindFault } from '../../node/rpc/auth/scopes.ts';
 import {
   addressText,
   base64Text,
@@ -24,7 +23,7 @@ import {
   timeText,
 } from '../../node/rpc/schemas.ts';
 import type { Ledger } from './ledger.ts';
-import { invalidAt, Problem, refusal } from './server/problem.ts';
+import { invalidAt, Problem } from './server/problem.ts';
 import { type Answer, type Call, type Route, route } from './server/route.ts';
 
 /** Callers choose the names, and each client has connections of its own. */
@@ -107,9 +106,7 @@ export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet
   }
 
   /** A retry waits for the attempt that is under way, so that it finds its version. */
-  async function write(kind: string, call: Call<{ collection: string }>, use: Use<Written>): Promise<Answer> {
-    const forbidden = kindFault(call.scopes, kind);
-    if (forbidden !== null) throw refusal(forbidden);
+  async function write(call: Call<{ collection: string }>, use: Use<Written>): Promise<Answer> {
     const run = () => withCollection(call.params.collection, use);
     const writing = (writes.get(call.idempotencyKey) ?? Promise.resolve()).then(run, run);
     writes.set(call.idempotencyKey, writing);
@@ -155,6 +152,7 @@ export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet
       summary: 'Sets the value of a key. For scopes, its kind is `collections.put`.',
       notes: [WRITE_NOTE],
       needs: 'submit',
+      kind: 'collections.put',
       params: { collection, key, context },
       body: v.strictObject({
         value: note('Up to 16 MiB.', base64Text),
@@ -170,7 +168,7 @@ export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet
         const value = fromBase64(body.value);
         if (value === null) throw invalidAt('/value', 'must be base64, with padding');
         const options = { once, context: params.context, ttlMs: body.ttlMs };
-        return write('collections.put', call, client => client.put(params.key, value, options));
+        return write(call, client => client.put(params.key, value, options));
       },
     }),
     route({
@@ -181,13 +179,14 @@ export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet
       summary: 'Deletes the value of a key, but not its history. For scopes, its kind is `collections.delete`.',
       notes: [WRITE_NOTE],
       needs: 'submit',
+      kind: 'collections.delete',
       params: { collection, key, context },
       answers: written,
       errors: [...ERRORS, 'CONFLICT', 'NAME_TAKEN'],
       answer(call) {
         const { params, idempotencyKey: once } = call;
         const options = { once, context: params.context };
-        return write('collections.delete', call, client => client.delete(params.key, options));
+        return write(call, client => client.delete(params.key, options));
       },
     }),
     route({

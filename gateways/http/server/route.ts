@@ -40,10 +40,11 @@ export interface Route<P extends v.ObjectEntries = v.ObjectEntries, B = unknown>
   readonly summary: string;
   readonly notes?: readonly string[];
   /**
-   * `token`: any scope but `admin`. `submit`: that scope or one for a kind, which the route must check itself; and an
-   * idempotency key.
+   * `token`: any scope but `admin`. `submit`: that scope or one for a kind, and an idempotency key.
    */
   readonly needs: 'nothing' | 'token' | 'read' | 'submit';
+  /** Of the operation, for the scope. A route that needs `submit` and names none must check the kinds itself. */
+  readonly kind?: string;
   readonly params?: P;
   /** Optional headers, with their descriptions. */
   readonly headers?: Readonly<Record<string, string>>;

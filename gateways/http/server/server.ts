@@ -3,12 +3,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { type Access, admit, originFault } from '../../../cli/gateway/access.ts';
+import { receiveBody } from '../../../cli/gateway/body.ts';
 import { createGatewayApp, listenAt, type RunningGateway } from '../../../cli/gateway/server.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { fault } from '../../../node/errors.ts';
-import { isKindScope, type Scope, scopeFault } from '../../../node/rpc/auth/scopes.ts';
+import { isKindScope, kindFault, type Scope, scopeFault } from '../../../node/rpc/auth/scopes.ts';
 import { createScheduler, discardBody, isPipelined } from '../../../node/rpc/http/plain-server.ts';
 import { createQuotas, type Quota, type QuotaOptions } from '../../../node/rpc/http/quota.ts';
-import { readBody } from '../../../node/rpc/http/request-body.ts';
 import { JSON_HEADERS } from '../../../node/rpc/http/response.ts';
 import { checked, parseIdempotencyKey, parseParams } from './input.ts';
 import { parseBody } from './json-body.ts';
@@ -18,8 +19,8 @@ import type { Answer, Route } from './route.ts';
 
 /** More than the JSON of the largest transaction. */
 const BODY_BYTES_MAX = 1024 * 1024;
-/** Without them, callers that never finish a request would keep its connection. */
-const TIMEOUTS = { headersTimeout: 10_000, requestTimeout: 120_000, connectionsCheckingInterval: 5_000 };
+/** Without it, callers that never finish a body would keep its connection. */
+const REQUEST_MS = 120_000;
 /** How long a stream goes on after its token has expired or was revoked. */
 const READMISSION_MS = 1_000;
 
@@ -36,36 +37,29 @@ export interface ServerOptions {
   onFault(error: unknown): void;
 }
 
-function checkScopes(scopes: readonly Scope[], { needs }: Route): void {
+function checkScopes(scopes: readonly Scope[], { needs, kind }: Route): void {
   const maySubmit = scopes.some(scope => scope === 'submit' || isKindScope(scope));
-  if (needs !== 'read' && maySubmit) return;
-  const missing = scopeFault(scopes, needs === 'submit' ? 'submit' : 'read');
+  if (needs !== 'read' && maySubmit && kind === undefined) return;
+  const missing = kind ? kindFault(scopes, kind) : scopeFault(scopes, needs === 'submit' ? 'submit' : 'read');
   if (missing !== null) throw refusal(missing);
 }
 
 /** The memory counts against the caller's quota until the response ends. */
-function receive(request: IncomingMessage, response: ServerResponse, quota: Quota, bytesMax: number): Promise<Buffer> {
-  const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
+async function receive(response: ServerResponse, quota: Quota, bytesMax: number): Promise<Bytes> {
+  const cutOff = (): Problem =>
+    refusal(fault('BAD_HTTP_REQUEST', 'the connection has closed before the end of the body'));
+  if (response.destroyed) throw cutOff();
   let reserved = 0;
-  let isRead = false;
-  function onClose(): void {
-    quota.release(reserved);
-    if (!isRead) reject(refusal(fault('BAD_HTTP_REQUEST', 'the connection has closed before the end of the body')));
-  }
+  response.once('close', () => quota.release(reserved));
   function reserve(bytes: number): void {
     if (!quota.tryReserve(bytes)) throw refusal(fault('BUSY', 'too many large requests are in progress'));
     reserved += bytes;
   }
-  function onEnd(error: Error | null, body?: Buffer): void {
-    isRead = true;
-    if (error === null) resolve(body!);
-    else if (error instanceof Problem) reject(error);
-    else reject(refusal(fault('REQUEST_TOO_LARGE', `the body has more than ${bytesMax} bytes`, { hint: 'divide it' })));
-  }
-  if (response.destroyed) onClose();
-  else readBody(request, bytesMax, onEnd, reserve);
-  response.once('close', onClose);
-  return promise;
+  const body = await receiveBody(response.req, bytesMax, reserve).catch(error => {
+    throw error instanceof Problem ? error : cutOff();
+  });
+  if (body !== null) return body;
+  throw refusal(fault('REQUEST_TOO_LARGE', `the body has more than ${bytesMax} bytes`, { hint: 'divide it' }));
 }
 
 function signalOf(response: ServerResponse): AbortSignal {
@@ -131,7 +125,7 @@ export async function startServer(routes: readonly Route[], options: ServerOptio
     const idempotencyKey = route.needs === 'submit' ? parseIdempotencyKey(header('idempotency-key')) : '';
     const query = url.includes('?') ? url.slice(url.indexOf('?') + 1) : '';
     const params = parseParams(route.params ?? {}, request.params as object, query);
-    const bytes = route.body && (await receive(raw, reply.raw, quotaOf(raw), route.bodyBytesMax ?? BODY_BYTES_MAX));
+    const bytes = route.body && (await receive(reply.raw, quotaOf(raw), route.bodyBytesMax ?? BODY_BYTES_MAX));
     const body = bytes && checked(route.body!, parseBody(bytes));
     const answer = await route.answer({
       params,
@@ -173,7 +167,7 @@ export async function startServer(routes: readonly Route[], options: ServerOptio
   const appOptions = {
     frameworkErrors: (_: Error, request: FastifyRequest, reply: FastifyReply) => refuse(request, reply),
   };
-  const app = createGatewayApp(access, scheduler, appOptions, TIMEOUTS);
+  const app = createGatewayApp(access, scheduler, appOptions, { requestTimeout: REQUEST_MS });
   app.setNotFoundHandler(refuse);
   for (const route of routes)
     app.route({

@@ -10,14 +10,14 @@ import { signOperations } from '../../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
-import { type Fault, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { claimKey, onceKey } from '../../../modules/kv/client/idempotency.ts';
 import { put } from '../../../modules/kv/rules/put.ts';
 import { fault } from '../../../node/errors.ts';
 import type { Ledger } from '../ledger.ts';
-import { refusal } from '../server/problem.ts';
+import { Problem, refusal } from '../server/problem.ts';
 
 /** What a caller wants done. */
 export interface Intent {
@@ -62,6 +62,19 @@ function finalOf(
 ): (Required<Pick<Outcome, 'transaction'>> & { readonly receipt: FinalReceipt }) | null {
   if (known?.status !== 'final' || known.receipt === null) return null;
   return { transaction: known.transaction, receipt: { ...known.receipt, height: known.height!, index: known.index! } };
+}
+
+const isOverBudget = (error: unknown): boolean =>
+  error instanceof FaultError && (error.data.lastError ?? error.code) === 'OVER_BUDGET';
+
+/** The reserve admits a vote, but not its seal. Clients repeat a 429 by themselves, which would use up the reserve. */
+function refusedForNow(receipt: FinalReceipt): Problem {
+  const { code, concerns } = receipt;
+  const message =
+    `the ledger has refused the transaction with ${code}${concerns && ` (${concerns})`}, ` +
+    "and the member's budget for the day leaves no room to record that";
+  const hint = 'correct the cause, and send it with the same key; each attempt can draw on the reserve';
+  return new Problem(424, { code: 'REFUSED_FOR_NOW', message, hint }, { receipt });
 }
 
 export class Outcomes {
@@ -148,9 +161,12 @@ export class Outcomes {
   /** A refused transaction leaves the key free, and the attempt of a gateway that was killed could still take it. */
   async #seal(key: string, hash: Bytes, refused: FinalReceipt): Promise<Outcome> {
     const isTaken = refused.operation === 0 && refused.code === 'CONDITION_FAILED';
+    const seal = claimKey(key, concatBytes(hash, fromHex(refused.transaction)!));
     const last = isTaken
       ? refused
-      : await this.#send([claimKey(key, concatBytes(hash, fromHex(refused.transaction)!))]);
+      : await this.#send([seal]).catch(error => {
+          throw isOverBudget(error) ? refusedForNow(refused) : error;
+        });
     const recorded = await this.#outcomeIn(await this.#local.call('kv_get', { key }, { minHeight: last.height }));
     if (recorded !== null) return recorded;
     const message = `the ledger has refused the transaction with ${refused.code}, and its record with ${last.code}`;

@@ -135,7 +135,9 @@ function refusedPlace(codec: Codec<unknown>, value: unknown, root: string): stri
   }
   try {
     encode(codec, watched(value, root));
-  } catch {}
+  } catch {
+    // It fails as it did for the caller, who has the error. Only the place is new.
+  }
   return place;
 }
 

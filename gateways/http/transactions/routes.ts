@@ -1,5 +1,6 @@
 /** Sends transactions, and tells their outcomes. */
 import * as v from 'valibot';
+import { withTimeout } from '../../../client/rpc/timer.ts';
 import { refusalText } from '../../../client/transactions/refusals.ts';
 import type { LedgerModule } from '../../../ledger/module/module.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -62,17 +63,6 @@ function pending(key: string, transaction: string | undefined): Answer {
   return { status: 202, headers: { location, 'retry-after': '1' }, json: { key, status: 'pending', receipt: null } };
 }
 
-/** Returns null if `outcome` has not settled in time. */
-async function within(ms: number, outcome: Promise<Outcome>): Promise<Outcome | null> {
-  const late = Promise.withResolvers<null>();
-  const timer = setTimeout(late.resolve, ms, null);
-  try {
-    return await Promise.race([outcome, late.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
 /** `count` is that of the operations in the caller's body, if it has sent one. */
 async function refusalOf({ rpc }: Ledger, { receipt, transaction }: Outcome, count?: number): Promise<Problem> {
   const hint = 'nothing has changed: correct the cause, and send it with a new key';
@@ -132,6 +122,7 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
         'UNKNOWN_SENDER',
         'NOT_AUTHORISED',
         'OVER_BUDGET',
+        'REFUSED_FOR_NOW',
         'TRANSACTION_TOO_LARGE',
       ],
       async answer({ params: { timeoutMs = WAIT_MS }, body, scopes, idempotencyKey: key }) {
@@ -139,7 +130,7 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
         const attempt = outcomes.attempt(key, intent);
         // A 202 is for what has been sent.
         const first =
-          (await within(timeoutMs, attempt.outcome)) ?? (await Promise.race([attempt.outcome, attempt.sent]));
+          (await withTimeout(attempt.outcome, timeoutMs)) ?? (await Promise.race([attempt.outcome, attempt.sent]));
         if (typeof first === 'string') return pending(key, first);
         if (!equalBytes(first.hash, intent.hash)) throw nameTaken(key, first);
         return answerOf(key, first, body.operations.length);
@@ -162,9 +153,10 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
         transaction: v.optional(note('As the header `Location` of a 202 has it.', transactionIdText)),
       },
       answers: ANSWERS,
+      errors: ['REFUSED_FOR_NOW'],
       async answer({ params: { key, transaction } }) {
         const found = await outcomes.find(key, transaction);
-        const outcome = found && (await within(WAIT_MS, found.outcome));
+        const outcome = found && (await withTimeout(found.outcome, WAIT_MS));
         return outcome === null ? pending(key, transaction) : answerOf(key, outcome);
       },
     }),

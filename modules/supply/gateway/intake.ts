@@ -1,6 +1,7 @@
 /** Receives a document, checks it, and puts it into the queue in the form in which it is captured. */
 
 import { faultOf } from '../../../cli/module.ts';
+import { receiveBody } from '../../../cli/module-server.ts';
 import { normaliseUtf8 } from '../../../client/text/decode-text.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
@@ -22,7 +23,7 @@ import {
   tooLong,
 } from './document-limits.ts';
 import { invalid, Refusal, unavailable } from './http/answer.ts';
-import { kindOfBody, receiveBody } from './http/body.ts';
+import { kindOfBody } from './http/body.ts';
 import { headerOf } from './http/negotiation.ts';
 import type { Call } from './http/route.ts';
 import type { CaptureJob } from './job-records.ts';

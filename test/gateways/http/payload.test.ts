@@ -65,12 +65,25 @@ it.each([
 });
 
 it.each([
-  ['{"a":[{"b":1},{"b":1,"\\u0062":2}]}', '/a/1/b'],
   ['{"a":{"x":"\\"","b":9007199254740993}}', '/a/b'],
   ['{"a":[{},1,1.0000000000000000001]}', '/a/2'],
-  ['['.repeat(40) + ']'.repeat(40), '/0'.repeat(32)],
 ])('refuses the body %s', (text, pointer) => {
   expect(pointerOf(() => parseBody(utf8(text)))).toBe(pointer);
+});
+
+const longNames = Array.from({ length: 100 }, (_, i) => `"${String(i).padStart(16_404, 'a')}":1`);
+
+it.each([
+  ['name b stands twice in line 2, column 16', '\ufeff{"a":[{"b":1},\n{"b":1,"\\u0062":2}]}'],
+  ['deeper than 32', '['.repeat(40) + ']'.repeat(40)],
+  ['names longer than 16383 characters', `{${longNames}}`],
+  ['too many values', `[${'{},'.repeat(600_000)}1]`],
+])('refuses a body with the reason: %s', (reason, text) => {
+  expect(() => parseBody(utf8(text))).toThrow(reason);
+});
+
+it('keeps __proto__ as a field', () => {
+  expect(Object.keys(parseBody(utf8('{"__proto__":{"a":1}}')) as object)).toEqual(['__proto__']);
 });
 
 it('reads a body with a byte order mark, and equal keys in different objects', () => {

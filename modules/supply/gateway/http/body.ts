@@ -1,12 +1,10 @@
 /** Reads the bodies of requests. */
 
 import type { IncomingMessage } from 'node:http';
-import { finished } from 'node:stream';
-import { errorCodes } from 'fastify';
 import * as v from 'valibot';
-import { readBody } from '../../../../cli/module-server.ts';
+import { receiveBody } from '../../../../cli/module-server.ts';
 import { normaliseUtf8 } from '../../../../client/text/decode-text.ts';
-import { type Bytes, fromUtf8 } from '../../../../ledger/types/bytes.ts';
+import { fromUtf8 } from '../../../../ledger/types/bytes.ts';
 import { invalid, Refusal } from './answer.ts';
 import { headerOf } from './negotiation.ts';
 
@@ -26,24 +24,6 @@ export function kindOfBody<T extends 'json' | 'xml'>(request: IncomingMessage, k
     throw refusal('compressed bodies are not read', 'send it uncompressed');
   return kind;
 }
-
-/**
- * Receives a body, or returns null if it is too long. Calls `reserve`, which may throw, for more space as it arrives,
- * so that bodies which are being received fit into memory.
- */
-export const receiveBody = (
-  request: IncomingMessage,
-  bytesMax: number,
-  reserve?: (bytes: number) => void,
-): Promise<Bytes | null> =>
-  new Promise((resolve, reject) => {
-    finished(request, error => error && reject(error));
-    function done(error: Error | null, body?: Bytes): void {
-      if (error === null || error instanceof errorCodes.FST_ERR_CTP_BODY_TOO_LARGE) resolve(body ?? null);
-      else reject(error);
-    }
-    readBody(request, bytesMax, done, reserve);
-  });
 
 /** Throws a refusal with `hint` that names the first field that is wrong. */
 export function checked<T extends v.GenericSchema>(schema: T, value: unknown, hint: string): v.InferOutput<T> {

@@ -20,7 +20,7 @@ import {
 import { hasBrowser, launchBrowser } from '../../../support/browser.ts';
 import { createCertificate } from '../../../support/certificates.ts';
 import { newKey } from '../../../support/funded-network.ts';
-import { eventually } from '../../../support/wait-until.ts';
+import { avoidMidnight } from '../../../support/same-day.ts';
 import {
   type CallOptions,
   callGateway,
@@ -31,8 +31,6 @@ import {
   startGateway,
   tokenFor,
 } from './gateway.ts';
-
-const DAY_MS = 86_400_000;
 
 async function open(plan: GatewayPlan) {
   const gateway = await startGateway(plan);
@@ -158,7 +156,7 @@ it('needs a token of its own at a node, where a scope for a kind allows nothing'
 });
 
 it('leaves a key free while the budget is spent', async () => {
-  await eventually('the day is not about to end', () => Date.now() % DAY_MS < DAY_MS - 120_000);
+  await avoidMidnight();
   const { call, send } = await open(await userPlan());
   async function voteFor(value: number) {
     const values = [{ name: 'budget.bytesPerDay', value }];
@@ -172,6 +170,15 @@ it('leaves a key free while the budget is spent', async () => {
   expect((await put(count)).json).toMatchObject({ code: 'OVER_BUDGET', final: false });
   expect((await call(`/v1/outcome?key=put-${count}`)).status).toBe(202);
   expect((await put(0)).status).toBe(200);
+
+  // The reserve admits a proposal, but not the record of its refusal.
+  const values = [{ name: 'budget.bytesPerDay', value: 1 }];
+  const refused = (await send('vote-10000000', one('validators.proposeParameters', { values, from: 0 }))).json;
+  expect(refused).toMatchObject({ status: 424, code: 'REFUSED_FOR_NOW', final: false, receipt: { succeeded: false } });
+  expect(refused.detail).toContain(`with ${refused.receipt.code}`);
+  expect((await call(`/v1/outcome?key=vote-10000000&transaction=${refused.receipt.transaction}`)).json).toEqual(
+    refused,
+  );
   await voteFor(10_000_000);
   expect((await put(count)).status).toBe(200);
 });

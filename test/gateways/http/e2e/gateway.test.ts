@@ -116,7 +116,11 @@ it('says where bad input is, and leaves the key free', async () => {
   const problemOf = async (body: unknown) => (await send('mended', body)).json;
   const amount = { status: 400, final: false, pointer: '/operations/0/payload/amount' };
   expect(await problemOf(payment(payee, '12.50'))).toMatchObject(amount);
-  expect(await problemOf(JSON.stringify(payment(payee, '1')).replace('"1"', '"1","amount":"2"'))).toMatchObject(amount);
+  expect(await problemOf(JSON.stringify(payment(payee, '1')).replace('"1"', '"1","amount":"2"'))).toMatchObject({
+    status: 400,
+    code: 'PARSE_ERROR',
+    detail: expect.stringContaining('amount stands twice in line 1'),
+  });
   expect(await problemOf({ ...payment(payee, '1'), memo: '' })).toMatchObject({ pointer: '/memo' });
   expect(await problemOf({ operations: [{ kind: 'tokens.tranfer', payload: {} }] })).toMatchObject({
     hint: expect.stringContaining('tokens.transfer'),
@@ -215,6 +219,8 @@ it('writes a private value once, and nothing of it to the ledger', async () => {
   expect([await keys(''), await keys('?after=j'), await keys('?after=juice')]).toEqual([['juice'], ['juice'], []]);
   const limited = { token: await tokenFor(plan.authHome, 'submit:collections.put') };
   expect((await call(path, { method: 'DELETE', key: 'gone', ...limited })).status).toBe(403);
+  const payer = await tokenFor(plan.authHome, 'submit:tokens.transfer');
+  expect((await put('unread', '', { token: payer, body: '{' })).json.code).toBe('AUTH_SCOPE_MISSING');
   const deleted = await call(path, { method: 'DELETE', key: 'gone' });
   expect(await values()).toEqual([]);
   await put('price-3', 'My4wMA==', limited);
