@@ -1,7 +1,7 @@
 /** The part of module.ts for gateways and agents. Import it only from code that a command loads on demand. */
 
-export { Follower } from '../gateways/follower/follower.ts';
-export { NotTaken, persist, postWebhook } from '../gateways/webhook/post.ts';
+export { checkSameBlock, checkSameNetwork, Follower } from '../gateways/follower/follower.ts';
+export { NotTaken, postWebhook, WEBHOOK_BACKOFF } from '../gateways/webhook/post.ts';
 export { httpStatus } from '../node/errors.ts';
 export { challengeOf } from '../node/rpc/auth/bearer.ts';
 export { type Scope, scopeFault } from '../node/rpc/auth/scopes.ts';
@@ -18,5 +18,6 @@ export { type Listener, listen } from './auth/listener.ts';
 export { type Access, admit, checkHost, loadAuthSettings, openAccess } from './gateway/access.ts';
 export { receiveBody } from './gateway/body.ts';
 export { createGatewayApp, listenAt, type RunningGateway } from './gateway/server.ts';
+export { ignoreStdoutErrors } from './gateway/stdout.ts';
 export { createWarningLimit } from './output/warnings.ts';
 export { createPool, type Pool } from './postgres/pool.ts';

@@ -92,7 +92,12 @@ export type { Output } from './output/output.ts';
 export { syncToDisk, writeOutputFile } from './output/output-file.ts';
 export { type UnitOf, unitsOfNode } from './output/units.ts';
 export { moduleFolder } from './package-paths.ts';
-export { abortOnTerminationSignal, onTerminationSignal, TERMINATION_SIGNALS } from './termination-signals.ts';
+export {
+  abortOnTerminationSignal,
+  onTerminationSignal,
+  TERMINATION_SIGNALS,
+  terminationSignal,
+} from './termination-signals.ts';
 export { PASSPHRASE_OPTION, type PassphraseOptions } from './wallet/passphrase.ts';
 export {
   openSignatory,

@@ -12,6 +12,12 @@ const WIND_DOWN_MS = 3_000;
 
 const cleanups = new Set<() => void>();
 
+/** For a server that stops in order. Resolves at a signal, which then does not end the process. */
+export const terminationSignal = (): Promise<void> =>
+  new Promise(resolve => {
+    for (const signal of TERMINATION_SIGNALS) process.once(signal, () => resolve());
+  });
+
 /** Runs `cleanup` if a signal ends this process. Returns a function that cancels this. */
 export function onTerminationSignal(cleanup: () => void): () => void {
   // Run before all other listeners: one that listens once is removed when it is called, and `end` could not count it

@@ -10,6 +10,38 @@ export const startTimer = (run: () => void, ms: number) => setTimeout(run, Math.
 export const backoffMs = (pauses: number, firstMs: number, msMax: number): number =>
   Math.min(firstMs * 2 ** pauses, msMax);
 
+export interface Backoff {
+  readonly firstMs: number;
+  readonly msMax: number;
+  /** How long the other side has asked to be left alone. It can be more than `msMax`. */
+  askedMsOf?(error: unknown): number;
+}
+
+export interface Failure {
+  readonly error: Error;
+  /** Those that have failed, with this one. */
+  readonly attempts: number;
+  readonly retryInMs: number;
+}
+
+/** Repeats an attempt until it succeeds, `signal` is aborted, or `onFailure` throws. */
+export async function retry<T>(
+  attempt: () => Promise<T>,
+  { firstMs, msMax, askedMsOf }: Backoff,
+  signal: AbortSignal,
+  onFailure: (failure: Failure) => void | Promise<void>,
+): Promise<T> {
+  for (let attempts = 1; ; attempts++)
+    try {
+      return await attempt();
+    } catch (error) {
+      signal.throwIfAborted();
+      const retryInMs = Math.max(askedMsOf?.(error) ?? 0, backoffMs(attempts - 1, firstMs, msMax));
+      await onFailure({ error: error as Error, attempts, retryInMs });
+      await pause(retryInMs, signal);
+    }
+}
+
 /** Resolves with `answer`, or with null if there is none after `ms`, which may be negative. */
 export async function withTimeout<T>(answer: Promise<T>, ms: number): Promise<T | null> {
   let timer: ReturnType<typeof setTimeout> | undefined;

@@ -5,7 +5,7 @@ import { usageError } from '../../cli/fault.ts';
 import { tryParseJson } from '../../client/rpc/untrusted-json.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Conditions, EventFilter } from './filter.ts';
-import type { Cursor, Follower } from './follower.ts';
+import { type Cursor, checkSameNetwork, type Follower } from './follower.ts';
 
 export interface Checkpoint {
   readonly version: 1;
@@ -56,10 +56,7 @@ export function parseCheckpoint(text: string, follower: Follower, selection: Sel
   if (!parsed.success)
     throw refusal('CURSOR_DAMAGED', 'is damaged, or of a newer release', 'use the release that has written it');
   const { genesisId, filter, from } = parsed.output;
-  if (genesisId !== follower.genesisId) {
-    const problem = `is of the network with the genesis ${genesisId}, not ${follower.genesisId}`;
-    throw refusal('OTHER_NETWORK', problem, 'give nodes of that network');
-  }
+  checkSameNetwork(`the cursor in ${place.name}`, genesisId, follower.genesisId, place.anew);
   if (!isDeepStrictEqual(filter, selection.filter.conditions))
     throw refusal('OTHER_FILTER', `is of an export with ${filterText(filter)}`, 'give the same filter');
   // A service restarts with the same options, but whoever changes this one expects an effect.

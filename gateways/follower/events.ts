@@ -39,12 +39,15 @@ export interface BlockEvents {
 
 /** Where to go on after the event with this id; null if it is no such id. */
 export function cursorAfterEvent(id: string): Cursor | null {
-  const [, height, index, lastBlock] = /^(\d{1,15}):(\d{1,9}):([0-9a-f]{64})$/.exec(id) ?? [];
+  const [, height, index, lastBlock] = /^(\d{1,15}):(\d{1,15}):([0-9a-f]{64})$/.exec(id) ?? [];
   return lastBlock === undefined ? null : { height: Number(height), index: Number(index) + 1, lastBlock };
 }
 
-/** Stands for the end of the block before a cursor of `cursorAfter`. No event has it, but reading can go on after it. */
-export const idAfterBlock = ({ height, lastBlock }: Cursor): string => `${height - 1}:999999999:${lastBlock}`;
+/** Above the index of every event. */
+const END_OF_BLOCK = 999_999_999;
+
+/** For a cursor at the start of a block: an id that no event has, and after which reading goes on at that cursor. */
+export const idAfterBlock = ({ height, lastBlock }: Cursor): string => `${height - 1}:${END_OF_BLOCK}:${lastBlock}`;
 
 /** The events of a block that match, without those before the cursor. */
 export function eventsIn(block: FinalBlock, genesisId: string, filter: EventFilter, from: Cursor): CloudEvent[] {
@@ -76,8 +79,7 @@ export async function* eventsFrom(
   follower: Follower,
   from: Cursor,
   filter: EventFilter,
-  signal?: AbortSignal,
 ): AsyncGenerator<BlockEvents, void> {
-  for await (const block of follower.blocks(from, signal))
+  for await (const block of follower.blocks(from))
     yield { events: eventsIn(block, follower.genesisId, filter, from), next: cursorAfter(block) };
 }

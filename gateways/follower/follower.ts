@@ -2,7 +2,7 @@
  * Reads the final blocks of one network in order, for whatever copies them elsewhere. It changes nodes as needed, and
  * ends with a code rather than leave a gap or mix two histories.
  */
-import type { BlockHeader, Receipt, RecordedTransaction } from '../../client/api.ts';
+import type { Receipt, RecordedTransaction } from '../../client/api.ts';
 import { blocksFrom, type FullBlock } from '../../client/reading/block-stream.ts';
 import { otherNetworkFault } from '../../client/rpc/node-faults.ts';
 import type { CallOptions, Rpc } from '../../client/rpc/rpc.ts';
@@ -40,7 +40,6 @@ export interface FollowerOptions {
 
 /** How old the known final height may be while blocks are read. The lag that users see is computed from it. */
 const FINAL_HEIGHT_AGE_MS_MAX = 1_000;
-const LONG_POLL_MS = 10_000;
 
 export const cursorAfter = ({ id, header }: FullBlock): Cursor => ({
   height: header.height + 1,
@@ -86,14 +85,14 @@ export class Follower {
   }
 
   /** Returns the newest final block. Throws OTHER_NETWORK, or RULES_TOO_NEW: later rules may move tokens unseen. */
-  async refresh(options: CallOptions = this.callOptions): Promise<BlockHeader> {
+  async refresh(options: CallOptions = this.callOptions): Promise<Pick<FullBlock, 'id' | 'header'>> {
     // A node that is behind or cut off tells its status, but not its newest block.
     const { id, header } = unwrap(await this.#rpc.call('chain_getBlock', {}, options));
     if (id !== this.#checkedBlock) await this.#checkNetwork(options);
     this.#checkedBlock = id;
     this.#finalHeight = Math.max(this.#finalHeight, header.height);
     this.#askedAt = performance.now();
-    return header;
+    return { id, header };
   }
 
   async #checkNetwork(options: CallOptions): Promise<void> {
@@ -104,13 +103,6 @@ export class Follower {
         hint: 'give nodes of that network in --rpc',
       });
     if (!this.#acceptsAnyRules) unwrap(checkRulesKnown(rulesVersion, RULES_VERSION_MAX));
-  }
-
-  /** For a reader that asks the node what is new. Resolves when a later block is final, or after some seconds. */
-  async waitForBlock(): Promise<void> {
-    const params = { height: this.#finalHeight + 1, timeoutMs: LONG_POLL_MS };
-    const block = await this.#rpc.call('chain_getBlock', params, { ...this.callOptions, longPollMs: LONG_POLL_MS });
-    if (!block.ok && !['NOT_FOUND', 'PRUNED'].includes(block.error.code)) unwrap(block);
   }
 
   /**
@@ -138,16 +130,32 @@ export class Follower {
   }
 }
 
+/** Throws OTHER_NETWORK unless `what`, which is stored with `storedId`, is of the network that is read. */
+export function checkSameNetwork(what: string, storedId: string, genesisId: string, anew: string): void {
+  if (storedId === genesisId) return;
+  throw new FaultError({
+    code: 'OTHER_NETWORK',
+    message: `${what} is of the network with the genesis ${storedId}, not ${genesisId}`,
+    hint: `give nodes of that network, or ${anew}`,
+    data: { genesisId: storedId },
+  });
+}
+
+/** Throws OTHER_HISTORY unless the node has the block that was read at this height. */
+export function checkSameBlock(height: Height, readId: string, foundId: string | null, anew: string): void {
+  if (readId === foundId) return;
+  throw new FaultError({
+    code: 'OTHER_HISTORY',
+    message: `the block ${readId} was read at height ${height}, but the node has ${foundId ?? 'none'}`,
+    hint: `compare that block with other members; if the network has continued from an earlier one, ${anew}`,
+    data: { height },
+  });
+}
+
 /** Throws OTHER_HISTORY unless the block, which is that at the cursor, is of the history that was read before. */
 export function checkContinues({ height, index, lastBlock }: Cursor, { id, header }: FullBlock): void {
   const [at, found] = index === 0 ? [height - 1, header.parent] : [height, id];
-  if (lastBlock === null || lastBlock === found) return;
-  throw new FaultError({
-    code: 'OTHER_HISTORY',
-    message: `the block ${lastBlock} was read at height ${at}, but the node has ${found}`,
-    hint: 'compare that block with other members; if the network has continued from an earlier one, begin a new copy',
-    data: { height: at },
-  });
+  if (lastBlock !== null) checkSameBlock(at, lastBlock, found, 'begin a new copy');
 }
 
 function withReceipts(block: FullBlock): FinalBlock {

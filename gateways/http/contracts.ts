@@ -40,21 +40,16 @@ export const contractCall = named(
 
 export type ContractCall = v.InferInput<typeof contractCall>;
 
-const UNPUBLISHED_HINT = "publish the contract, or give a signature such as 'balanceOf(address) returns (uint256)'";
-
 /** `pointer` is the place of the call in the body. */
 export async function invocationOf(rpc: Rpc, call: ContractCall, pointer: string): Promise<Invocation> {
   try {
     return await functionCall({ rpc }, call.contract, call.function, call.arguments ?? [], {
       value: BigInt(call.value ?? 0),
+      abiHint: 'use a published contract',
     });
   } catch (error) {
     if (!(error instanceof FaultError) || error.code !== 'USAGE') throw error;
-    throw invalidAt(
-      pointer,
-      `is no valid call: ${error.message}`,
-      error.hint.includes('--abi') ? UNPUBLISHED_HINT : error.hint,
-    );
+    throw invalidAt(pointer, `is no valid call: ${error.message}`, error.hint);
   }
 }
 

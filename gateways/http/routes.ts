@@ -8,10 +8,10 @@ import { contractRoute } from './contracts.ts';
 import { eventRoute } from './events.ts';
 import { createLedger } from './ledger.ts';
 import { documentRoutes } from './openapi/routes.ts';
-import { operatorRoutes } from './operator.ts';
 import { readRoutes } from './reads.ts';
 import type { Metrics } from './server/metrics.ts';
 import type { Route } from './server/route.ts';
+import { statusRoutes } from './status.ts';
 import { Outcomes } from './transactions/outcomes.ts';
 import { transactionRoutes } from './transactions/routes.ts';
 
@@ -34,7 +34,7 @@ export function gatewayRoutes({ modules, nodes, wallet, metrics, stopped, onFaul
     eventRoute(ledger),
     ...collectionRoutes(ledger, nodes.urls, wallet),
     ...readRoutes(declarationsOf(modules).groups, ledger),
-    ...operatorRoutes({ ledger, metrics, outcomes, account: wallet.address }),
+    ...statusRoutes({ ledger, metrics, outcomes, account: wallet.address }),
   ];
   return [...routes, ...documentRoutes(routes)];
 }

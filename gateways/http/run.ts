@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import type { Context } from '../../cli/context.ts';
 import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
 import { type AuthSettings, checkHost, loadAuthSettings, openAccess } from '../../cli/gateway/access.ts';
+import { ignoreStdoutErrors } from '../../cli/gateway/stdout.ts';
 import { quoted } from '../../cli/output/shell.ts';
 import { createWarningLimit } from '../../cli/output/warnings.ts';
-import { TERMINATION_SIGNALS } from '../../cli/termination-signals.ts';
+import { terminationSignal } from '../../cli/termination-signals.ts';
 import type { PassphraseOptions } from '../../cli/wallet/passphrase.ts';
 import { openSignatory } from '../../cli/wallet/store.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -48,8 +49,7 @@ export async function runGateway(options: RunOptions, context: Context): Promise
     const fault = faultOf(error);
     if (mayWarn(fault.code)) output.warn(faultLine(fault));
   }
-  // It goes on if the program that reads its output has ended.
-  process.stdout.removeAllListeners('error').on('error', () => {});
+  ignoreStdoutErrors();
   const stopping = new AbortController();
   const metrics = createMetrics();
   const routes = gatewayRoutes({
@@ -61,13 +61,12 @@ export async function runGateway(options: RunOptions, context: Context): Promise
     onFault,
   });
   const server = await startServer(routes, { access, port: options.port, limits: settings.rpc, metrics, onFault });
+  const terminated = terminationSignal();
   output.answerLine(
     { url: server.url, account: wallet.address },
     () => `${server.url} signs as ${options.wallet}, until Ctrl-C; its operations are in ${server.url}/openapi.json`,
   );
-  await new Promise<void>(resolve => {
-    for (const signal of TERMINATION_SIGNALS) process.once(signal, () => resolve());
-  });
+  await terminated;
   await server.close();
   stopping.abort();
 }

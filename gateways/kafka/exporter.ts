@@ -10,7 +10,7 @@ import { type Checkpoint, firstCheckpoint, parseCheckpoint } from '../follower/c
 import { CLOUD_EVENT_TYPE, eventsIn } from '../follower/events.ts';
 import { type Cursor, cursorAfter, type FinalBlock } from '../follower/follower.ts';
 import type { EventExport } from '../follower/run.ts';
-import { type Cluster, type KafkaRecord, type Topic, UNAVAILABLE } from './cluster.ts';
+import { type Cluster, type KafkaRecord, type Topic, UNAVAILABLE } from './port.ts';
 
 export const CURSOR_SUFFIX = '.cursor';
 /** Compaction keeps the last cursor for ever. It leaves out the newest segment, so that is kept small. */
@@ -20,8 +20,8 @@ const ANEW = 'begin a new export with another --topic';
 
 interface Stored {
   readonly checkpoint: Checkpoint;
-  /** The id of the run that has written it. */
-  readonly run: string | undefined;
+  /** Of the run that has written it. */
+  readonly runId: string | undefined;
 }
 
 class Batch implements BlockBatch {
@@ -50,9 +50,9 @@ class Batch implements BlockBatch {
 export function exportToKafka(eventExport: EventExport, name: string, connect: () => Promise<Cluster>): Promise<void> {
   const { follower, selection, report } = eventExport;
   const cursorName = name + CURSOR_SUFFIX;
-  const run = randomUUID();
+  const runId = randomUUID();
   /** This run and the one that it replaces. Any other has begun later. Null until the cursor is read. */
-  let knownRuns: readonly (string | undefined)[] | null = null;
+  let knownRunIds: readonly (string | undefined)[] | null = null;
   let hasBegun = false;
   /** Sent, but not reported. */
   let unconfirmed: Batch | null = null;
@@ -61,14 +61,14 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
   async function check(cluster: Cluster, events: Topic | null, record: KafkaRecord | null): Promise<Stored | null> {
     if (record === null) {
       if (hasBegun || (events !== null && (await cluster.hasHadRecords(events)))) throw cursorMissing(name);
-      knownRuns ??= [run];
+      knownRunIds ??= [runId];
       return null;
     }
     const checkpoint = parseCheckpoint(record.value, follower, selection, { name: cursorName, anew: ANEW });
     if (record.headers['topic-id'] !== events?.id) throw otherTopic(name);
-    knownRuns ??= [run, record.headers.run];
-    if (!knownRuns.includes(record.headers.run)) throw fenced(name);
-    return { checkpoint, run: record.headers.run };
+    knownRunIds ??= [runId, record.headers.run];
+    if (!knownRunIds.includes(record.headers.run)) throw fenced(name);
+    return { checkpoint, runId: record.headers.run };
   }
 
   /** Comes before fencing, so that neither a mistaken command nor a replaced run disturbs the export that runs. */
@@ -95,7 +95,7 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
 
     function write({ records, next }: Batch): Promise<void> {
       const value = JSON.stringify({ ...checkpoint, next });
-      const cursor = { key: 'cursor', value, headers: { 'topic-id': events.id, run } };
+      const cursor = { key: 'cursor', value, headers: { 'topic-id': events.id, run: runId } };
       return transact([
         { topic: events, records },
         { topic: cursors, records: [cursor] },
@@ -116,7 +116,7 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
 
     const batchAt = (next: Cursor): Batch => new Batch(eventExport, next);
     // This tells the replaced run to end. And a topic never has events, even aborted ones, before it has a cursor.
-    if (stored?.run !== run) await write(batchAt(checkpoint.next));
+    if (stored?.runId !== runId) await write(batchAt(checkpoint.next));
     hasBegun = true;
     await confirm(checkpoint.next);
     await copyInBatches(follower, checkpoint.next, {

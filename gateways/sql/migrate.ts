@@ -2,6 +2,7 @@
 
 import type { Table } from '../../client/module-tables.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { checkSameNetwork } from '../follower/follower.ts';
 import { type Cursor, type Cursors, cursorTable, readCursors, writeCursors } from './cursors.ts';
 import { type Database, nameList, quoted } from './database.ts';
 
@@ -73,13 +74,7 @@ async function emptyAndExtend(db: Database, table: Table, present: readonly stri
 }
 
 function checkCursor({ name, version }: Table, cursor: Cursor, genesisId: string): void {
-  if (cursor.genesis_id !== genesisId)
-    throw new FaultError({
-      code: 'OTHER_NETWORK',
-      message: `the database is filled from the network with the genesis ${cursor.genesis_id}, not ${genesisId}`,
-      hint: 'give the nodes and the genesis of that network, or export this one into another database or --schema',
-      data: { genesisId: cursor.genesis_id },
-    });
+  checkSameNetwork('the database', cursor.genesis_id, genesisId, 'export this one into another database or --schema');
   if (cursor.version > version)
     throw new FaultError({
       code: 'SCHEMA_TOO_NEW',

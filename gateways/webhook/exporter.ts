@@ -1,10 +1,11 @@
 /** Sends events one at a time. The cursor passes an event only when the receiver has taken it. */
 import { RETRY_TIMEOUT_MS } from '../../client/rpc/rpc.ts';
+import { type Failure, retry } from '../../client/rpc/timer.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import { type CloudEvent, cursorAfterEvent, eventsFrom } from '../follower/events.ts';
 import type { EventExport } from '../follower/run.ts';
 import type { CursorFolder } from './cursor-folder.ts';
-import { type Failure, NotTaken, persist } from './post.ts';
+import { NotTaken, WEBHOOK_BACKOFF } from './post.ts';
 
 export interface WebhookPorts {
   readonly folder: CursorFolder;
@@ -54,7 +55,7 @@ export async function exportToWebhook(run: EventExport, { folder, send, onRetry 
       const since = new Date(began).toISOString();
       await save({ code, message, status: error.status, event: event.id, since, attempts, retryInMs });
     }
-    await persist(() => send(event, signal), signal, onFailure);
+    await retry(() => send(event, signal), WEBHOOK_BACKOFF, signal, onFailure);
     mayGiveUp = false;
     next = cursorAfterEvent(event.id)!;
     unsaved++;

@@ -1,9 +1,9 @@
-/** Posts to the receiver of a webhook, and repeats that until it succeeds. */
+/** Posts to the receiver of a webhook, and says when to try again. */
 import { once } from 'node:events';
 import { type Agent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { finished } from 'node:stream/promises';
-import { backoffMs, createDeadline, pause, withTimeout } from '../../client/rpc/timer.ts';
+import { type Backoff, createDeadline, withTimeout } from '../../client/rpc/timer.ts';
 
 export interface Post {
   readonly url: URL;
@@ -31,8 +31,6 @@ export class NotTaken extends Error {
 const ANSWER_MS = 30_000;
 /** The body of an answer is read only so that the connection can be used again. */
 const BODY_MS = 100;
-const RETRY_MS_MIN = 500;
-const RETRY_MS_MAX = 60_000;
 /** A mistake in the header must not stop deliveries for years. */
 const RETRY_AFTER_MS_MAX = 3_600_000;
 
@@ -69,27 +67,8 @@ export async function postWebhook(post: Post): Promise<void> {
   if (statusCode < 200 || statusCode > 299) throw new NotTaken(url, `status ${statusCode}`, response);
 }
 
-export interface Failure {
-  readonly error: Error;
-  /** Those that have failed, with this one. */
-  readonly attempts: number;
-  readonly retryInMs: number;
-}
-
-/** Repeats an attempt with backoff until it succeeds, `signal` is aborted, or `onFailure` throws. */
-export async function persist<T>(
-  attempt: () => Promise<T>,
-  signal: AbortSignal,
-  onFailure: (failure: Failure) => void | Promise<void>,
-): Promise<T> {
-  for (let attempts = 1; ; attempts++)
-    try {
-      return await attempt();
-    } catch (error) {
-      signal.throwIfAborted();
-      const askedMs = error instanceof NotTaken ? error.retryAfterMs : 0;
-      const retryInMs = Math.max(askedMs, backoffMs(attempts - 1, RETRY_MS_MIN, RETRY_MS_MAX));
-      await onFailure({ error: error as Error, attempts, retryInMs });
-      await pause(retryInMs, signal);
-    }
-}
+export const WEBHOOK_BACKOFF: Backoff = {
+  firstMs: 500,
+  msMax: 60_000,
+  askedMsOf: error => (error instanceof NotTaken ? error.retryAfterMs : 0),
+};

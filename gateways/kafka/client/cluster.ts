@@ -13,7 +13,7 @@ import {
 } from '@platformatic/kafka';
 import { withTimeout } from '../../../client/rpc/timer.ts';
 import { type Access, exposureAt } from '../access.ts';
-import type { Cluster, Commit, Topic } from '../cluster.ts';
+import type { Cluster, Commit, Topic } from '../port.ts';
 import { hasMessage, hasProtocolError, isTlsError, kafkaFault, loginFailed, unavailable } from './faults.ts';
 import { lastRecord } from './last-record.ts';
 import { whenReady } from './patience.ts';

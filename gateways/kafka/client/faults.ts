@@ -1,6 +1,6 @@
 /** Turns the errors of the library into faults. They show only messages, which never have a password. */
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { UNAVAILABLE } from '../cluster.ts';
+import { UNAVAILABLE } from '../port.ts';
 
 interface Cause extends Error {
   readonly code?: string;

@@ -7,7 +7,7 @@ import {
   ListOffsetTimestamps,
   type RecordsBatch,
 } from '@platformatic/kafka';
-import type { KafkaRecord, LastRecord, Topic } from '../cluster.ts';
+import type { KafkaRecord, LastRecord, Topic } from '../port.ts';
 import { unavailable } from './faults.ts';
 
 /** The markers of transactions are read too, to tell one that is open from none. */

@@ -2,7 +2,7 @@
 import type { Producer } from '@platformatic/kafka';
 import { pause, withTimeout } from '../../../client/rpc/timer.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import type { KafkaRecord, Topic, Write } from '../cluster.ts';
+import type { KafkaRecord, Topic, Write } from '../port.ts';
 import { EPOCH_ENDED, hasProtocolError, unavailable } from './faults.ts';
 import { whenReady } from './patience.ts';
 

@@ -11,7 +11,7 @@ import {
   openSignatory,
   type PassphraseOptions,
   printable,
-  TERMINATION_SIGNALS,
+  terminationSignal,
 } from '../../../cli/module.ts';
 import {
   createPool,
@@ -88,9 +88,7 @@ export async function runAgent({ home, rpc, output }: Context, settings: AgentSe
   let server: { close(): void } | undefined;
   try {
     if (port !== undefined) server = await listen({ ...settings, port }, receive, onFault);
-    const stopped = new Promise(resolve => {
-      for (const signal of TERMINATION_SIGNALS) process.once(signal, resolve);
-    });
+    const stopped = terminationSignal();
     const protocols = port === undefined ? ['2pc'] : ['2pc', '3pc'];
     output.answerLine(
       { account: wallet.address, protocols },

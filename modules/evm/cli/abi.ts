@@ -39,7 +39,12 @@ export function wellFormed(abi: Items): Items {
 }
 
 /** Finds a function by its name or signature. A signature needs no ABI. */
-export function findFunction(abi: Items, wanted: string, argumentCount: number): AbiFunction {
+export function findFunction(
+  abi: Items,
+  wanted: string,
+  argumentCount: number,
+  abiHint = 'give --abi FILE',
+): AbiFunction {
   const all = (abi as Abi).filter(item => item.type === 'function');
   const named = all.filter(item => item.name === wanted || toFunctionSignature(item) === wanted.replaceAll(' ', ''));
   const fitting = named.length > 1 ? named.filter(item => item.inputs.length === argumentCount) : named;
@@ -49,7 +54,7 @@ export function findFunction(abi: Items, wanted: string, argumentCount: number):
       `${wanted} is overloaded`,
       `name one of ${named.map(each => toFunctionSignature(each)).join(', ')}`,
     );
-  const signature = "give --abi FILE, or a signature such as 'balanceOf(address) returns (uint256)'";
+  const signature = `${abiHint}, or a signature such as 'balanceOf(address) returns (uint256)'`;
   if (wanted.includes('('))
     try {
       return parseAbiItem(`function ${wanted.replace(/^function /, '')}` as string) as AbiFunction;

@@ -12,8 +12,6 @@ import { keylessAccountOf, LEDGER_ADDRESS, tokenAddressOf } from '../rules/addre
 import { link } from '../rules/link.ts';
 import type { Hex } from '../rules/port.ts';
 
-const FORMS = 'give 0x and 40 hex digits, or a wallet, an account or a token';
-
 /** Without `home`, no wallet is known by its name. */
 export type AddressBook = Pick<Context, 'rpc'> & Partial<Pick<Context, 'home'> & Pick<SigningContext, 'chainInfo'>>;
 
@@ -30,6 +28,7 @@ export async function withAddresses<T>(
   const tokens = new Set<string>();
   const names = home === undefined ? [] : readAccountNames(home);
   const wallets = new Map(Array.from(names, ([address, name]) => [name, address as Address]));
+  const forms = `give 0x and 40 hex digits, or ${home === undefined ? '' : 'a wallet, '}an account or a token`;
   const value = use(text => {
     if (/^0x[\da-fA-F]{40}$/.test(text)) {
       if (hasRightChecksum(text)) return text.toLowerCase() as Hex;
@@ -41,12 +40,15 @@ export async function withAddresses<T>(
     if (text === 'ledger') return LEDGER_ADDRESS;
     if (isTokenId(text) && tokens.add(text)) return tokenAddressOf(text);
     // Do not repeat what may be a private key.
-    throw usageError(`${/^(0x)?[\da-f]{64}$/i.test(text) ? 'a text of 64 hex digits' : text} is not an address`, FORMS);
+    throw usageError(`${/^(0x)?[\da-f]{64}$/i.test(text) ? 'a text of 64 hex digits' : text} is not an address`, forms);
   });
   for (const token of tokens)
     await (chainInfo?.decimalsOf(token) ?? rpc.call('token_get', { token }).then(unwrap)).catch(error => {
       if (!(error instanceof FaultError) || !['NOT_FOUND', 'UNKNOWN_TOKEN'].includes(error.code)) throw error;
-      throw usageError(`there is no wallet or token ${token}`, didYouMean(token, wallets.keys(), FORMS));
+      throw usageError(
+        `there is no ${home === undefined ? '' : 'wallet or '}token ${token}`,
+        didYouMean(token, wallets.keys(), forms),
+      );
     });
   return [value, [...accounts]];
 }

@@ -17,6 +17,8 @@ export interface AbiOptions {
   readonly abi?: string;
   readonly contract?: string;
   readonly value?: bigint;
+  /** How to get an ABI, for a caller that has no `--abi`. */
+  readonly abiHint?: string;
 }
 
 export interface Invocation {
@@ -53,7 +55,7 @@ export async function functionCall(
   const ofFile = options.abi === undefined ? null : readArtifact(options.abi, options.contract).abi;
   // A signature needs no ABI, and so no node.
   const abi = ofFile ?? builtIn ?? (name.includes('(') ? [] : await fetchPublishedAbi(context, to));
-  const item = findFunction(abi, name, given.length);
+  const item = findFunction(abi, name, given.length, options.abiHint);
   const [data, accounts] = await withAddresses(context, read => encodeCall(item, given, read));
   return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };
 }

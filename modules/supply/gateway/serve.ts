@@ -6,9 +6,9 @@ import {
   chainInfoFromNode,
   roundRobinClients,
   selectSynced,
-  TERMINATION_SIGNALS,
+  terminationSignal,
 } from '../../../cli/module.ts';
-import type { Access } from '../../../cli/module-server.ts';
+import { type Access, ignoreStdoutErrors } from '../../../cli/module-server.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { captureDocuments } from '../capture/capture.ts';
@@ -51,8 +51,7 @@ export async function serve(settings: Settings, context: Context): Promise<void>
   const folder = join(home, 'gateway', walletName);
   const unlock = await lockFolder(folder);
   const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
-  // It goes on if its log cannot be written, because the disk is full or the program that reads it has ended.
-  process.stdout.removeAllListeners('error').on('error', () => {});
+  ignoreStdoutErrors();
   const repository = new Repository(context.urls);
   const store = openStore(folder);
   const jobs = new CaptureJobs({
@@ -102,15 +101,14 @@ export async function serve(settings: Settings, context: Context): Promise<void>
       pages.route,
     ];
     const gateway = await startGateway(routes, { port, access, onRefusal: log.onRefusal });
+    const terminated = terminationSignal();
     output.answerLine(
       { url: `${gateway.url}/capture`, baseUrl: gateway.url },
       () =>
         `EPCIS documents are accepted at ${gateway.url}/capture and signed by ${walletName}, until Ctrl-C\n` +
         `queries and subscriptions are served at ${gateway.url}`,
     );
-    await new Promise<void>(resolve => {
-      for (const signal of TERMINATION_SIGNALS) process.once(signal, () => resolve());
-    });
+    await terminated;
     await gateway.close();
   } finally {
     stopping.abort();

@@ -1,22 +1,30 @@
 /** Reads events in the order in which they were recorded. Each block has a record time of its own. */
-import { Follower } from '../../../../cli/module-server.ts';
+import { checkSameBlock, Follower } from '../../../../cli/module-server.ts';
 import { RETRY_TIMEOUT_MS, type Rpc } from '../../../../client/rpc/rpc.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
-import { FaultError } from '../../../../ledger/types/errors.ts';
-import type { Millis } from '../../../../ledger/types/ids.ts';
+import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
+import type { Height, Millis } from '../../../../ledger/types/ids.ts';
 import type { JsonObject } from '../../../../ledger/types/json.ts';
 import type { EventsPage, Repository } from './repository.ts';
 
 export interface Ledger {
   newest(): Promise<Newest>;
+  /** Throws OTHER_HISTORY unless a block that was read comes before `newest`, or is that one. */
+  checkHistory(read: BlockMark, newest: BlockMark): Promise<void>;
   /** Resolves when the horizon is past `time`, or after some seconds. All callers share one request to a node. */
   waitPast(time: Millis): Promise<void>;
   /** The events of a query that were recorded in a period, oldest first. There is at least one batch, maybe empty. */
   batches(query: StandingQuery, from: Millis, until: Millis, signal: AbortSignal): AsyncIterable<Batch>;
 }
 
+export interface BlockMark {
+  readonly height: Height;
+  readonly id: string;
+}
+
 export interface Newest {
   readonly genesisId: string;
+  readonly block: BlockMark;
   /** The record time before which all events are final. */
   readonly horizon: Millis;
 }
@@ -34,6 +42,7 @@ export interface Batch extends EventsPage {
 
 /** Lets blocks gather: each look costs every subscription a query. */
 const LOOK_PAUSE_MS = 200;
+const LONG_POLL_MS = 10_000;
 
 const timeText = (time: Millis): string => new Date(time).toISOString();
 
@@ -41,7 +50,9 @@ export const recordTimeOf = (event: JsonObject): Millis => Date.parse(event.get(
 
 export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSignal): Ledger {
   let opened: Promise<Follower> | null = null;
-  let horizon: Millis = 0;
+  let known: Newest | null = null;
+  /** Subscriptions that keep up ask for the same block, and share the call. */
+  let compared: { readonly key: string; readonly done: Promise<void> } | null = null;
   let waiting: Promise<void> | null = null;
 
   /** The gateway starts while nodes are down, and goes on with a network that was created again. */
@@ -57,19 +68,42 @@ export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSig
   async function newest(): Promise<Newest> {
     const follower = await open();
     try {
-      const { height, time } = await follower.refresh();
+      const { id, header } = await follower.refresh();
+      const { height, time } = header;
       repository.require(height);
-      horizon = Math.max(horizon, Date.parse(time) + 1);
-      return { genesisId: follower.genesisId, horizon };
+      known = { genesisId: follower.genesisId, block: { height, id }, horizon: Date.parse(time) + 1 };
+      return known;
     } catch (error) {
-      if (error instanceof FaultError && error.code === 'OTHER_NETWORK') [opened, horizon] = [null, 0];
+      if (error instanceof FaultError && error.code === 'OTHER_NETWORK') [opened, known] = [null, null];
       throw error;
     }
   }
 
+  async function blockAt(height: Height, timeoutMs: number): Promise<{ readonly id: string } | 'NOT_FOUND' | 'PRUNED'> {
+    const { callOptions } = await open();
+    const block = await rpc.call('chain_getBlock', { height, timeoutMs }, { ...callOptions, longPollMs: timeoutMs });
+    const code = block.ok ? null : block.error.code;
+    return code === 'NOT_FOUND' || code === 'PRUNED' ? code : unwrap(block);
+  }
+
+  async function compare({ height, id }: BlockMark): Promise<void> {
+    const block = await blockAt(height, 0);
+    // A dropped block cannot be compared. The subscriber is told of the period that is lost with it.
+    if (block !== 'PRUNED') checkSameBlock(height, id, block === 'NOT_FOUND' ? null : block.id, 'subscribe again');
+  }
+
+  async function checkHistory(read: BlockMark, newest: BlockMark): Promise<void> {
+    const key = `${read.id} ${newest.id}`;
+    if (compared?.key !== key) compared = { key, done: compare(read) };
+    await compared.done.catch(error => {
+      compared = null;
+      throw error;
+    });
+  }
+
   async function waitForBlock(): Promise<void> {
-    // Without a horizon, the newest block is news too.
-    if (horizon > 0) await (await open()).waitForBlock();
+    // While none is known, the newest block is news too.
+    if (known !== null) await blockAt(known.block.height + 1, LONG_POLL_MS);
     await pause(LOOK_PAUSE_MS, stopped);
     // Once for all who wait, or each would have the follower check the network.
     await newest();
@@ -114,9 +148,10 @@ export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSig
 
   return {
     newest,
+    checkHistory,
     batches,
     async waitPast(time) {
-      if (horizon > time) return;
+      if (known !== null && known.horizon > time) return;
       waiting ??= waitForBlock().finally(() => {
         waiting = null;
       });

@@ -2,13 +2,14 @@
  * Serves one subscription. The ledger is its queue: a subscription is only a record time, which advances when the
  * subscriber has taken all events before it. So each event arrives at least once, and in the order of the ledger.
  */
-import { NotTaken, persist } from '../../../../cli/module-server.ts';
-import { pause } from '../../../../client/rpc/timer.ts';
+import { checkSameNetwork, NotTaken, WEBHOOK_BACKOFF } from '../../../../cli/module-server.ts';
+import { pause, retry } from '../../../../client/rpc/timer.ts';
+import { FaultError } from '../../../../ledger/types/errors.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import { Refusal } from '../http/answer.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
-import { type Batch, type Ledger, recordTimeOf, type StandingQuery } from '../queries/follow.ts';
+import { type Batch, type BlockMark, type Ledger, recordTimeOf, type StandingQuery } from '../queries/follow.ts';
 import { type NamedQuery, paramsOf } from '../queries/named-query.ts';
 import { resultsOf } from '../queries/results.ts';
 import { type Controls, nextRun } from './controls.ts';
@@ -16,6 +17,8 @@ import { type Controls, nextRun } from './controls.ts';
 export interface Progress {
   /** Of the network whose record time it is. A stored subscription without one takes the first that answers. */
   readonly genesisId?: string | undefined;
+  /** The newest block when it last read. The record time holds only in a history with that block. */
+  readonly lastBlock?: BlockMark | undefined;
   /** Events from this record time on are still to be delivered. */
   readonly minRecordTime: Millis;
   /** When the schedule has its next run; null without one. It stays until that run is complete. */
@@ -37,6 +40,8 @@ export interface DeliveryPorts {
   onProgress(progress: Progress): void;
   /** Called with the reason before each new attempt, and with null after a success. */
   onError(reason: string | null): void;
+  /** Throws to end the subscription, which otherwise waits for nodes of its own network and history. */
+  onOtherLedger?(refusal: Refusal): Promise<void>;
   readonly signal: AbortSignal;
 }
 
@@ -53,12 +58,12 @@ const lostEvents = (from: Millis, { recordedSince }: Batch): Refusal =>
     'the node has dropped their blocks: query a node that keeps them',
   );
 
-/** Going on would pass over the events that its own network records meanwhile. */
-const otherNetwork = (expectedId: string, genesisId: string): Error =>
-  new Error(
-    `OTHER_NETWORK: the subscription is of the network with the genesis ${expectedId}, not ${genesisId}; ` +
-      'start the gateway with nodes of that network, or subscribe again',
-  );
+/** Going on would pass over the events that the subscription's own ledger has before its record time. */
+const isOtherLedger = (error: Error): error is FaultError =>
+  error instanceof FaultError && ['OTHER_NETWORK', 'OTHER_HISTORY'].includes(error.code);
+
+const reasonOf = (error: Error): string =>
+  error instanceof Refusal ? `${error.message}; ${error.problem.detail}` : error.message;
 
 /** The record time with which the subscriber wants to begin; null if it has named none. */
 export const startOf = ({ initialRecordTime }: Controls): Millis | null =>
@@ -69,6 +74,7 @@ class Delivery {
   readonly #ports: DeliveryPorts;
   readonly #query: StandingQuery;
   #genesisId: string | undefined;
+  #lastBlock: BlockMark | undefined;
   #minRecordTime: Millis;
   #dueAt: Millis | null;
   #lastNotifiedAt: Millis | null;
@@ -84,6 +90,7 @@ class Delivery {
     this.#ports = ports;
     this.#query = { params, extensions: subscription.query.extensions };
     this.#genesisId = subscription.genesisId;
+    this.#lastBlock = subscription.lastBlock;
     this.#minRecordTime = subscription.minRecordTime;
     this.#dueAt = subscription.dueAt;
     this.#lastNotifiedAt = subscription.lastNotifiedAt;
@@ -92,7 +99,7 @@ class Delivery {
   async serve(): Promise<void> {
     const { signal } = this.#ports;
     try {
-      while (!signal.aborted) await this.#persist(() => this.#run());
+      while (!signal.aborted) await this.#retry(() => this.#run());
     } catch (error) {
       if (!signal.aborted) throw error;
     }
@@ -118,7 +125,7 @@ class Delivery {
   }
 
   async #notify(batch: Batch): Promise<void> {
-    if (await this.#persist(() => this.#offer(batch))) return;
+    if (await this.#retry(() => this.#offer(batch))) return;
     const middle = Math.ceil(batch.events.length / 2);
     await this.#notify({ ...batch, events: batch.events.slice(0, middle) });
     this.#minRecordTime = recordTimeOf(batch.events[middle - 1]!);
@@ -131,6 +138,7 @@ class Delivery {
     signal.throwIfAborted();
     onProgress({
       genesisId: this.#genesisId,
+      lastBlock: this.#lastBlock,
       minRecordTime: this.#minRecordTime,
       dueAt: this.#dueAt,
       lastNotifiedAt: this.#lastNotifiedAt,
@@ -139,11 +147,14 @@ class Delivery {
   }
 
   /** The same text is sent until it is taken, so that a failure repeats nothing else. */
-  #persist<T>(attempt: () => Promise<T>): Promise<T> {
-    const { onError, signal } = this.#ports;
-    return persist(attempt, signal, ({ error }) =>
-      onError(error instanceof Refusal ? `${error.message}; ${error.problem.detail}` : error.message),
-    );
+  #retry<T>(attempt: () => Promise<T>): Promise<T> {
+    const { onError, onOtherLedger, signal } = this.#ports;
+    return retry(attempt, WEBHOOK_BACKOFF, signal, async ({ error }) => {
+      if (!isOtherLedger(error)) return onError(reasonOf(error));
+      const refusal = new Refusal(500, 'Implementation', `${error.code}: ${error.message}`, error.hint);
+      onError(reasonOf(refusal));
+      await onOtherLedger?.(refusal);
+    });
   }
 
   async #run(): Promise<void> {
@@ -151,17 +162,20 @@ class Delivery {
     const { schedule, reportIfEmpty } = this.#subscription;
     if (this.#dueAt === null) await ledger.waitPast(this.#minRecordTime);
     else while (Date.now() < this.#dueAt) await pause(Math.min(this.#dueAt - Date.now(), WAIT_MS_MAX), signal);
-    const { genesisId, horizon: until } = await ledger.newest();
+    const { genesisId, block, horizon: until } = await ledger.newest();
     this.#genesisId ??= genesisId;
-    if (genesisId !== this.#genesisId) throw otherNetwork(this.#genesisId, genesisId);
-    if (this.#dueAt === null && until <= this.#minRecordTime) return this.#advance();
+    checkSameNetwork('the subscription', this.#genesisId, genesisId, 'subscribe again');
+    if (until > this.#minRecordTime) {
+      if (this.#lastBlock !== undefined) await ledger.checkHistory(this.#lastBlock, block);
+      this.#lastBlock = block;
+    } else if (this.#dueAt === null) return this.#advance();
     // Who asks for events since long ago wants all that there are. Only a position that was reached can be lost.
     let mayHaveGap = this.#minRecordTime !== startOf(this.#subscription);
     let last: Batch | null = null;
     let count = 0;
     for await (const batch of ledger.batches(this.#query, this.#minRecordTime, until, signal)) {
       if (mayHaveGap && Date.parse(batch.recordedSince) > this.#minRecordTime)
-        await this.#persist(() => send(JSON.stringify(lostEvents(this.#minRecordTime, batch).problem)));
+        await this.#retry(() => send(JSON.stringify(lostEvents(this.#minRecordTime, batch).problem)));
       if (batch.events.length > 0) await this.#notify(batch);
       last = batch;
       count += batch.events.length;
@@ -176,6 +190,6 @@ class Delivery {
   }
 }
 
-/** Resolves when the signal is aborted. */
+/** Resolves when the signal is aborted. Rejects only as `onOtherLedger` does. */
 export const deliver = (subscription: Subscription, ports: DeliveryPorts): Promise<void> =>
   new Delivery(subscription, ports).serve();

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { withoutPassword } from '../../../../client/rpc/node-url.ts';
 import { compareText } from '../../../../ledger/types/bytes.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
+import type { Refusal } from '../http/answer.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
 import type { Channel } from '../http/websocket.ts';
 import type { Ledger } from '../queries/follow.ts';
@@ -77,7 +78,7 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
   async function serve(
     subscription: Subscription,
     entry: Running,
-    own: Pick<DeliveryPorts, 'send' | 'onProgress' | 'signal'>,
+    own: Pick<DeliveryPorts, 'send' | 'onProgress' | 'onOtherLedger' | 'signal'>,
   ) {
     const { subscriptionID } = subscription;
     running.set(subscriptionID, entry);
@@ -116,8 +117,7 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
       if (limit !== undefined)
         throw badControls(`a subscription gets all events, and cannot have ${limit}`, 'create a query without it');
       const start = startOf(controls);
-      const { genesisId, horizon: minRecordTime } =
-        start === null ? await ledger.newest() : { genesisId: undefined, horizon: start };
+      const newest = start === null ? await ledger.newest() : null;
       const createdAt = Date.now();
       const dueAt = controls.schedule && nextRun(controls.schedule, createdAt);
       return {
@@ -126,8 +126,9 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
         query,
         epcFormat,
         createdAt,
-        genesisId,
-        minRecordTime,
+        genesisId: newest?.genesisId,
+        lastBlock: newest?.block,
+        minRecordTime: start ?? newest!.horizon,
         dueAt,
         lastNotifiedAt: null,
       };
@@ -149,9 +150,14 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
         error: null,
       };
       const signal = AbortSignal.any([stopped, entry.ended.signal, channel.signal]);
+      // Its client cannot look up why nothing arrives.
+      async function onOtherLedger(refusal: Refusal): Promise<never> {
+        await channel.send(JSON.stringify(refusal.problem));
+        throw refusal;
+      }
       // Without waiting for the next block.
       await Promise.race([
-        serve(subscription, entry, { signal, send: channel.send, onProgress() {} }),
+        serve(subscription, entry, { signal, send: channel.send, onOtherLedger, onProgress() {} }),
         once(signal, 'abort'),
       ]);
     },

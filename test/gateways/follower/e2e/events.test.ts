@@ -7,7 +7,7 @@ import { eventFilter } from '../../../../gateways/follower/filter.ts';
 import { Follower } from '../../../../gateways/follower/follower.ts';
 import { err, ok, unwrap } from '../../../../ledger/types/errors.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
-import { type Ledger, startLedger, writeHistory } from '../../sql/e2e/history.ts';
+import { type Ledger, startLedger, writeHistory } from './history.ts';
 
 const scratch = temporaryDirectory();
 const START = { height: 0, index: 0, lastBlock: null };

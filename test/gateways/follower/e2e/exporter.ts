@@ -12,6 +12,7 @@ export function startExporter(args: readonly string[], env: Record<string, strin
   const exporter = {
     height: -1,
     stderr: '',
+    lines: [] as Record<string, unknown>[],
     /** The last line that it has printed. */
     last: {} as Record<string, unknown>,
     /** Resolves with the exit code. */
@@ -30,6 +31,7 @@ export function startExporter(args: readonly string[], env: Record<string, strin
   };
   createInterface(child.stdout).on('line', line => {
     exporter.last = JSON.parse(line);
+    exporter.lines.push(exporter.last);
     exporter.height = (exporter.last.height as number) ?? exporter.height;
   });
   child.stderr.on('data', text => {

@@ -196,6 +196,11 @@ it('calls contracts by the names of their functions', async () => {
     pointer: '/operations/0',
     detail: expect.stringContaining('INSUFFICIENT_BALANCE'),
   });
+  const hintOf = async (contract: string) =>
+    (await call('/v1/contracts/read', { body: { contract, function: 'owner' } })).json.hint;
+  expect(await hintOf(`0x${'12'.repeat(20)}`)).toMatch(/^use a published contract, or a signature/);
+  for (const contract of ['NONE', 'no address'])
+    expect(await hintOf(contract)).toBe('give 0x and 40 hex digits, or an account or a token');
   expect((await send('unknown', transfer('7', 'tranfer'))).json).toMatchObject({
     status: 400,
     pointer: '/operations/0/payload',

@@ -5,8 +5,8 @@ import { createCertificate } from '../../../support/certificates.ts';
 import { type Kafka, startKafka } from '../../../support/kafka.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { spawnCli } from '../../../unit/cli/run.ts';
+import { type Ledger, startLedger, writeHistory } from '../../follower/e2e/history.ts';
 import { ledgerEvents } from '../../follower/e2e/ledger-events.ts';
-import { type Ledger, startLedger, writeHistory } from '../../sql/e2e/history.ts';
 import { PASSWORD, secureSettings } from './security.ts';
 import { committedEvents } from './topics.ts';
 

@@ -14,8 +14,8 @@ import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { spawnCli } from '../../../unit/cli/run.ts';
 import { startExporter } from '../../follower/e2e/exporter.ts';
+import { type Ledger, startLedger, writeHistory } from '../../follower/e2e/history.ts';
 import { ledgerEvents } from '../../follower/e2e/ledger-events.ts';
-import { type Ledger, startLedger, writeHistory } from '../../sql/e2e/history.ts';
 import { adminOf, clientOptions, committedEvents, createTopic, deleteTopic } from './topics.ts';
 
 const home = temporaryDirectory();

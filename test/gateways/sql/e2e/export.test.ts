@@ -21,8 +21,16 @@ import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { startExporter } from '../../follower/e2e/exporter.ts';
+import {
+  CAPTURED,
+  INJECTION,
+  type Ledger,
+  putting,
+  QUOTED_KEY,
+  startLedger,
+  writeHistory,
+} from '../../follower/e2e/history.ts';
 import { contentOf, ledgerBalances, newPostgres, newSqlite, rowsOf, type TestDatabase } from './databases.ts';
-import { CAPTURED, INJECTION, type Ledger, putting, QUOTED_KEY, startLedger, writeHistory } from './history.ts';
 
 const scratch = temporaryDirectory();
 let ledger: Ledger;

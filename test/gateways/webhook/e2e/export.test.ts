@@ -11,8 +11,8 @@ import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { runCli, spawnCli } from '../../../unit/cli/run.ts';
 import { startExporter } from '../../follower/e2e/exporter.ts';
+import { type Ledger, startLedger, writeHistory } from '../../follower/e2e/history.ts';
 import { ledgerEvents } from '../../follower/e2e/ledger-events.ts';
-import { type Ledger, startLedger, writeHistory } from '../../sql/e2e/history.ts';
 import { newSecret, startReceiver } from './receiver.ts';
 
 const home = temporaryDirectory();
@@ -87,6 +87,8 @@ it('waits as the receiver asks, follows no redirect, reports that, and takes a n
   await exporter.reach(0);
   const { height } = await pay();
   await eventually('the failure is reported', () => 'failure' in exporter.last && exporter.stderr !== '');
+  // Without the header, the first pause would be shorter.
+  expect(exporter.lines.find(line => 'failure' in line)!.failure).toMatchObject({ attempts: 1, retryInMs: 1_000 });
   expect(exporter.last).toMatchObject({ height: height - 1, finalHeight: height, failure: { status: 307 } });
   expect(exporter.stderr).toMatch(/did not take the events: status 307/);
   expect((await refusalOf(receiver)).code).toBe('EXPORT_RUNS');
@@ -97,8 +99,6 @@ it('waits as the receiver asks, follows no redirect, reports that, and takes a n
   writeFileSync(file, `${former}\n${receiver.secret}\n`);
   await exporter.reach(height);
   expect(receiver.events.map(({ data }) => data.height)).toEqual([height]);
-  const [first, second] = receiver.requests;
-  expect(second!.at).toBeGreaterThan(first!.at + 900);
   expect(new Set(receiver.requests.map(({ path }) => path))).toEqual(new Set(['/hook']));
   expect(receiver.requests.at(-1)!.headers['webhook-signature']).toMatch(/^v1,\S+ v1,\S+$/);
 });

@@ -17,7 +17,7 @@ export async function startReceiver(certificate?: Certificate) {
   async function serve(request: IncomingMessage, response: ServerResponse) {
     const body = await text(request).catch(() => '');
     const headers = request.headers as Record<string, string>;
-    receiver.requests.push({ path: request.url!, headers, at: Date.now() });
+    receiver.requests.push({ path: request.url!, headers });
     let event: CloudEvent;
     try {
       event = new Webhook(receiver.secret).verify(body, headers) as CloudEvent;
@@ -35,7 +35,7 @@ export async function startReceiver(certificate?: Certificate) {
   const receiver = {
     url: `${certificate ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}/hook`,
     secret: newSecret(),
-    requests: [] as { path: string; headers: Record<string, string>; at: number }[],
+    requests: [] as { path: string; headers: Record<string, string> }[],
     /** Those that it has verified and taken. */
     events: [] as CloudEvent[],
     connections: 0,

@@ -8,7 +8,7 @@ import { Problem } from './server/problem.ts';
 import { type Route, route } from './server/route.ts';
 import type { Outcomes } from './transactions/outcomes.ts';
 
-interface OperatorPorts {
+interface StatusPorts {
   readonly ledger: Ledger;
   readonly metrics: Metrics;
   readonly outcomes: Outcomes;
@@ -19,7 +19,7 @@ const healthy = {
   200: { description: 'It is.', schema: named('Health', 'A passed probe.', v.object({ ok: v.boolean() })) },
 };
 
-export const operatorRoutes = ({ ledger, metrics, outcomes, account }: OperatorPorts): Route[] => [
+export const statusRoutes = ({ ledger, metrics, outcomes, account }: StatusPorts): Route[] => [
   route({
     id: 'getGateway',
     method: 'GET',
