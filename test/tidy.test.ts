@@ -382,6 +382,10 @@ describe('the code base', () => {
     }
   });
 
+  it('waits for each check of a property, which could not fail its test otherwise', () => {
+    expect(sources.filter(path => /(?<!(await|return|=>)\s+)fc\.assert\(/.test(read(path)))).toEqual([]);
+  });
+
   it('documents a decision for each dependency', () => {
     const { dependencies, devDependencies } = JSON.parse(read('package.json'));
     const names = Object.keys({ ...dependencies, ...devDependencies }).filter(each => !each.startsWith('@types/'));

@@ -97,8 +97,9 @@ describe('the installed package', () => {
   });
 
   it('contains all files that its documentation links to', () => {
+    const proseOf = (page: string) => readFileSync(join(installed, page), 'utf8').replace(/^```.*?^```/gms, '');
     for (const page of files().filter(each => /^(README|docs\/.*)\.md$/.test(each)))
-      for (const [, path] of readFileSync(join(installed, page), 'utf8').matchAll(/\]\((?![a-z]+:)([^)#\s]+)/g))
+      for (const [, path] of proseOf(page).matchAll(/\]\((?![a-z]+:)([^)#\s]+)/g))
         expect(existsSync(join(installed, dirname(page), path!)), `${page} links to ${path}`).toBe(true);
   });
 

@@ -96,10 +96,10 @@ const input: fc.Arbitrary<KvInput> = fc.oneof(
   }),
 );
 
-it('the key-value checker agrees with the brute-force one, for correct histories and for altered ones', () => {
+it('the key-value checker agrees with the brute-force one, for correct histories and for altered ones', async () => {
   const verdicts = new Map<boolean, number>();
   const drawn = fc.record({ input, time: fc.nat(2), before: fc.nat(2), after: fc.nat(2) });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(drawn, { minLength: 1, maxLength: 6 }),
       fc.nat(5),

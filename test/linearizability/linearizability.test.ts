@@ -146,8 +146,8 @@ describe.each([
   const drawn = (maxLength: number) =>
     fc.array(fc.record({ input: input as fc.Arbitrary<unknown>, ...timing }), { maxLength });
 
-  it('are accepted if they are linearizable by construction', () => {
-    fc.assert(
+  it('are accepted if they are linearizable by construction', async () => {
+    await fc.assert(
       fc.property(drawn(40), operations => {
         expect(checkLinearizable(model, linearizableHistory(model, answer, operations)).linearizable).toBe(true);
       }),
@@ -155,9 +155,9 @@ describe.each([
     );
   });
 
-  it('get the same verdict as from the brute-force checker if results are altered at random', () => {
+  it('get the same verdict as from the brute-force checker if results are altered at random', async () => {
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(drawn(7), fc.nat(6), fc.nat(6), (operations, alteredIndex, sourceIndex) => {
         const correct = linearizableHistory(model, answer, operations);
         const altered = correct.map((each, i) => {

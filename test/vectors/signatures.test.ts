@@ -346,8 +346,8 @@ test.each([
 describe.each(['ed25519', 'p256', 'secp256k1'] as const)('%s, any key and message', type => {
   const secret = fc.uint8Array({ minLength: 32, maxLength: 32 }).map(bytes => native.sha256(bytes));
 
-  test('both adapters derive the same key and signature, accept it, and refuse it with one bit changed', () => {
-    fc.assert(
+  test('both adapters derive the same key and signature, accept it, and refuse it with one bit changed', async () => {
+    await fc.assert(
       fc.property(secret, fc.uint8Array({ maxLength: 200 }), fc.nat(511), (bytes, message, bit) => {
         const key: SecretKey = { type, secret: bytes };
         const publicKey = native.publicKeyOf(key);
@@ -364,7 +364,7 @@ describe.each(['ed25519', 'p256', 'secp256k1'] as const)('%s, any key and messag
     );
   });
 
-  test('verification of arbitrary input returns false and never throws', () => {
+  test('verification of arbitrary input returns false and never throws', async () => {
     const typeByte = { ed25519: '01', p256: '02', secp256k1: '03' }[type];
     const keyText = fc.oneof(
       fc.uint8Array({ minLength: 32, maxLength: 33 }).map(bytes => typeByte + toHex(bytes)),
@@ -372,7 +372,7 @@ describe.each(['ed25519', 'p256', 'secp256k1'] as const)('%s, any key and messag
       fc.string({ maxLength: 80 }),
     );
     const signature = fc.oneof(fc.uint8Array({ minLength: 64, maxLength: 64 }), fc.uint8Array({ maxLength: 80 }));
-    fc.assert(
+    await fc.assert(
       fc.property(keyText, fc.uint8Array({ maxLength: 40 }), signature, (key, message, bytes) => {
         expect(verifyWithBoth(key, message, bytes)).toBe(false);
       }),
@@ -381,8 +381,8 @@ describe.each(['ed25519', 'p256', 'secp256k1'] as const)('%s, any key and messag
   });
 });
 
-test('both adapters hash the concatenation of the parts', () => {
-  fc.assert(
+test('both adapters hash the concatenation of the parts', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 100 }), { maxLength: 4 }), parts => {
       const whole = native.sha256Hex(concatBytes(...parts));
       for (const adapter of Object.values(adapters)) {

@@ -138,7 +138,7 @@ test('no address causes an internal error', async () => {
   );
   const address = fc.tuple(fc.constantFrom(...paths), text, fc.array(fc.tuple(fc.constantFrom(...names), text)));
   await fc.assert(
-    fc.asyncProperty(address, async ([path, part, query]) => {
+    fc.property(address, async ([path, part, query]) => {
       const to = path.replace(/:\w+/, encodeURIComponent(part.toWellFormed()).replace(/^\.+$/, '_'));
       const response = await fetch(`${rpc.url}${to}?${new URLSearchParams(query)}`, { redirect: 'manual' });
       expect(response.status, `${to} ${query}`).toBeLessThan(500);

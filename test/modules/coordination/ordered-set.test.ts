@@ -4,9 +4,9 @@ import { Overlay } from '../../../ledger/state/overlay.ts';
 import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { OrderedSet } from '../../../modules/coordination/rules/ordered-set.ts';
 
-it('behaves like a sorted set, and leaves nothing behind', () => {
+it('behaves like a sorted set, and leaves nothing behind', async () => {
   const numbers = fc.array(fc.nat(400), { minLength: 300, maxLength: 1_500, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.constantFrom(0, 100, 1_000), fc.nat(400), (toggles, padding, first) => {
       const state = new Overlay({ get: () => null });
       const [set, model] = [new OrderedSet(state, 's'), new Set<string>()];

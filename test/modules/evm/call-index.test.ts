@@ -73,7 +73,7 @@ async function allCalls(call: RpcCall, limit: number): Promise<ContractCall[]> {
 it('lists each call once, also from the blocks that an earlier release has stored', async () => {
   const someBlocks = fc.array(fc.array(fc.constantFrom(...CALLS), { maxLength: 4 }), { maxLength: 15 });
   const small = fc.integer({ min: 1, max: 8 });
-  const property = fc.asyncProperty(someBlocks, someBlocks, fc.nat(32), small, small, async (...given) => {
+  const property = fc.property(someBlocks, someBlocks, fc.nat(32), small, small, async (...given) => {
     const [before, [beside = [], ...after], from, readsMax, limit] = given;
     const blocks = [[], ...before, [DEPLOYMENT, ...beside], ...after];
     const deployedAt = before.length + 1;

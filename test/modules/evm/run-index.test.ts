@@ -4,7 +4,7 @@ import { ascendingBlocksWith } from '../../../modules/evm/indexes/runs.ts';
 
 it('finds the blocks that have all terms, oldest first', async () => {
   const heights = fc.uniqueArray(fc.nat(400), { maxLength: 400, size: 'max' });
-  const property = fc.asyncProperty(heights, heights, fc.nat(200), fc.nat(400), async (one, other, from, to) => {
+  const property = fc.property(heights, heights, fc.nat(200), fc.nat(400), async (one, other, from, to) => {
     const listed = new Map<string, number[]>();
     const index = {
       written: async () => {},

@@ -107,8 +107,8 @@ describe('a derivation path', () => {
     expect(codeOf(deriveKey('ed25519', new Uint8Array(16), "m/44'/0"))).toBe('PATH_NOT_HARDENED');
   });
 
-  test('leads to keys of the curve, each its own', () => {
-    fc.assert(
+  test('leads to keys of the curve, each its own', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom('p256', 'secp256k1', 'ed25519'),
         fc.uint8Array({ minLength: 16, maxLength: 64 }),

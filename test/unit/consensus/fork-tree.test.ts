@@ -101,9 +101,9 @@ describe('a fork tree', () => {
     expect(() => moveRoot(tree(), id('x'))).toThrow();
   });
 
-  it('agrees with a naive definition of descent on random trees', () => {
+  it('agrees with a naive definition of descent on random trees', async () => {
     const randomSteps = fc.array(fc.record({ parent: fc.nat(50), weight: fc.nat(3) }), { minLength: 1, maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(randomSteps, fc.nat(50), (steps, rootIndex) => {
         const subject = forkTree(block('0', '', 0, 0));
         const all = [subject.root];

@@ -38,8 +38,8 @@ describe('quorum of validators with equal power', () => {
 });
 
 describe('quorum by power', () => {
-  it('is the lowest power above two thirds of the total, up to 2^48', () => {
-    fc.assert(
+  it('is the lowest power above two thirds of the total, up to 2^48', async () => {
+    await fc.assert(
       fc.property(total, sum => {
         const quorum = BigInt(byzantineQuorum(sum));
         expect(3n * quorum > 2n * BigInt(sum) && 3n * (quorum - 1n) <= 2n * BigInt(sum)).toBe(true);
@@ -55,8 +55,8 @@ describe('quorum by power', () => {
     }
   });
 
-  it('a group can block a quorum exactly if it has at least the weak quorum of the power', () => {
-    fc.assert(
+  it('a group can block a quorum exactly if it has at least the weak quorum of the power', async () => {
+    await fc.assert(
       fc.property(powers, fc.func(fc.boolean()), (each, chosen) => {
         const set = setOf(each);
         const sum = each.reduce((a, b) => a + b, 0);
@@ -84,9 +84,9 @@ describe('the highest number that a given power has reached', () => {
     expect(highestReachedBy(setOf([1, 1, 1, 1]), power, key => views.get(key))).toBe(expected);
   });
 
-  it('agrees with a brute-force search', () => {
+  it('agrees with a brute-force search', async () => {
     const entry = fc.tuple(fc.integer({ min: 1, max: 5 }), fc.option(fc.nat(6), { nil: undefined }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(entry, { minLength: 1, maxLength: 8 }),
         fc.integer({ min: 1, max: 20 }),

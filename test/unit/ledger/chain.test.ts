@@ -230,10 +230,10 @@ const forks = fc.array(
 );
 
 describe('random forks', () => {
-  it('have the same roots as executing the branch alone from genesis', () => {
+  it('have the same roots as executing the branch alone from genesis', async () => {
     const net = createTestLedger();
     let repeated = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(forks, steps => {
         const chain = createChain(net.rules, genesisBlock(readGenesis()).state);
         const blocks: (IdentifiedBlock | null)[] = [null];

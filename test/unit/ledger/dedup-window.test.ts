@@ -66,8 +66,8 @@ const blocks = fc.array(
 );
 
 describe('RecordedIds', () => {
-  it('behaves like a Map while ids are added, forgotten and added again', () => {
-    fc.assert(
+  it('behaves like a Map while ids are added, forgotten and added again', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(1, 2, 8), blocks, (chunkIds, line) => {
         const expected = reference();
         const { store, counts } = countingStore();

@@ -121,8 +121,8 @@ function refusalAt(time: Millis, state: BlockState, sent: IdentifiedTransaction)
 const laterRefusal = (state: BlockState, sent: IdentifiedTransaction) => refusalAt(GENESIS_TIME + DAY, state, sent);
 
 describe('the sender cache', () => {
-  it('always matches the state, whatever transactions were executed in one or several blocks', () => {
-    fc.assert(
+  it('always matches the state, whatever transactions were executed in one or several blocks', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), steps => {
         let state = withEmptyCache(net.start);
         let block: ReturnType<typeof signed>[] = [];
@@ -175,10 +175,10 @@ describe('the sender cache', () => {
     expect(cachedSenderState(cache, net.start.tree, alice.address)).not.toBe(first);
   });
 
-  it('has the accounts and roles of each state, whichever branches were executed or abandoned', () => {
+  it('has the accounts and roles of each state, whichever branches were executed or abandoned', async () => {
     const branch = fc.record({ parent: fc.nat(), steps: fc.array(step, { maxLength: 4 }), isKept: fc.boolean() });
     const recordsOf = (state: BlockState) => cachedStates(state).map(each => [each?.account, each?.sender]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(branch, { maxLength: 8 }), branches => {
         const states = [withBusyCache(net.start)];
         for (const { parent, steps, isKept } of branches) {

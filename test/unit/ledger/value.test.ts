@@ -416,8 +416,8 @@ function leave(from: World, who: TestAccount): void {
     });
 }
 
-it('no tokens appear, vanish, move without consent or stay locked, whatever members do', () => {
-  fc.assert(
+it('no tokens appear, vanish, move without consent or stay locked, whatever members do', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 4, maxLength: 16 }), person, (steps, leaver) => {
       const trusts = op(trust, { ledger: there.chainId, genesis: remoteGenesisOf(thereGenesis) });
       let world: World = advance(start, [signed(start, alice, trusts)]).world;

@@ -22,12 +22,12 @@ function machine(wall: number) {
   };
 }
 
-it('the engine’s clock never goes back, is never behind the machine’s, and shows whole milliseconds', () => {
+it('the engine’s clock never goes back, is never behind the machine’s, and shows whole milliseconds', async () => {
   const step = fc.record({
     pass: fc.double({ min: 0, max: 1e6, noNaN: true }),
     set: fc.option(fc.double({ min: 0, max: 2e12, noNaN: true })),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), steps => {
       let wall = 1e12;
       const { clock, pass, set } = machine(wall);

@@ -58,6 +58,8 @@ it('node status names the missing and the connected validators', async () => {
     chain_getStatus: {},
     node_getInfo: { consensus: { missing: [north, former] } },
     node_getPeers: { items: [{ validatorKey: south }, { validatorKey: null }], next: null },
+    validator_getParameters: { parameters: [], scheduled: [] },
+    validator_listProposals: { items: [], next: null },
     validator_list: {
       items: [
         { key: north, name: 'north-1', member: 'north' },

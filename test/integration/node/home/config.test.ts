@@ -184,12 +184,12 @@ describe('parseConfig accepts', () => {
       expect(parseEndpoint(text), text).toBeNull();
   });
 
-  test('any text, with a configuration or a coded fault as the result', () => {
+  test('any text, with a configuration or a coded fault as the result', async () => {
     const line = fc.oneof(
       fc.constantFrom('[rpc]', '[network]', 'listen = "127.0.0.1:1"', 'peers = []', 'rpc.listen = "x:1"', '[log', '"'),
       fc.string(),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line), lines => {
         const config = parseConfig(lines.join('\n'), {});
         if (!config.ok) expect(config.error.code).toMatch(/^CONFIG_/);

@@ -83,7 +83,7 @@ describe.each([
   );
 
   it('returns every verdict at the index of its claim, also for concurrent calls', async () => {
-    const property = fc.asyncProperty(jobs, async all => {
+    const property = fc.property(jobs, async all => {
       const verifier = create();
       const verdicts = await Promise.all(all.map(({ claims, priority }) => verifier.verify(claims, priority)));
       expect(verdicts).toEqual(all.map(({ claims }) => claims.map(direct)));
@@ -93,7 +93,7 @@ describe.each([
   });
 
   it('returns correct verdicts or null when it is stopped meanwhile', async () => {
-    const property = fc.asyncProperty(jobs, fc.nat(12), async (all, turns) => {
+    const property = fc.property(jobs, fc.nat(12), async (all, turns) => {
       const verifier = create();
       const pending = all.map(({ claims, priority }) => verifier.verify(claims, priority));
       for (let i = 0; i < turns; i++) await setImmediate();

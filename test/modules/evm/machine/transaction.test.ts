@@ -15,7 +15,7 @@ function signerOf(raw: Uint8Array) {
 }
 
 describe('an Ethereum transaction', () => {
-  it('recovers the same key, or none, with both libraries', () => {
+  it('recovers the same key, or none, with both libraries', async () => {
     const { ORDER } = secp256k1.Point.Fn;
     const scalar = fc.oneof(fc.bigInt(0n, 2n ** 256n - 1n), fc.constantFrom(0n, 1n, ORDER - 1n, ORDER, ORDER + 1n));
     const property = fc.property(
@@ -29,7 +29,7 @@ describe('an Ethereum transaction', () => {
         expect(one).toEqual(other);
       },
     );
-    fc.assert(property, { numRuns: 150 });
+    await fc.assert(property, { numRuns: 150 });
   });
 
   it('never takes a changed transaction for one of the same sender', async () => {

@@ -259,7 +259,7 @@ describe('on random histories', () => {
     return BOTTLES.filter(item => isOfLot(index, item, id)).every(item => expectedOf(index, item, member)) || null;
   }
 
-  it.each([5, 6, 7])('contracts agree with the query on a ledger that began with version %i', first => {
+  it.each([5, 6, 7])('contracts agree with the query on a ledger that began with version %i', async first => {
     const seen = new Set<unknown>();
     const property = fc.property(history, fc.nat(7), (steps, upgradeAt) => {
       const { record, ask, upgrade, index, supplyIndex } = start(first);
@@ -290,7 +290,7 @@ describe('on random histories', () => {
           else expect(answer, id).toBe(expected ?? 'RECALL_UNCERTAIN');
         }
     });
-    fc.assert(property, { numRuns: sized(8, 150), seed: first });
+    await fc.assert(property, { numRuns: sized(8, 150), seed: first });
     expect(seen).toEqual(new Set([true, false, 'RECALL_UNCERTAIN']));
   });
 });

@@ -7,9 +7,9 @@ import { addressOf } from '../../../unit/node/rpc/ledger.ts';
 const payer = addressOf('payer');
 const formOf = (name: string): string => onceKey(payer, name).slice(`${payer}/once/`.length);
 
-it('puts every name of ASCII characters without spaces into the key as it is', () => {
+it('puts every name of ASCII characters without spaces into the key as it is', async () => {
   for (const name of ['a%20b', '100%', 'utf8:x', 'a+b']) expect(formOf(name)).toBe(name);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.stringMatching(/^[!-~]{1,130}$/, { size: 'max' }), name => formOf(name) === name),
     { seed: 1 },
   );

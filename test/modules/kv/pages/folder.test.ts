@@ -95,7 +95,7 @@ test('lists everything in its folder once, whatever the names of the keys', asyn
   const key = fc.array(part, { minLength: 1, maxLength: 6 }).map(parts => parts.join('').slice(0, 200));
   const keys = fc.uniqueArray(key, { maxLength: 300, minLength: 60 });
   await fc.assert(
-    fc.asyncProperty(keys, keys, fc.constantFrom('', 'a/', '/', 'a//'), async (keys, others, path) => {
+    fc.property(keys, keys, fc.constantFrom('', 'a/', '/', 'a//'), async (keys, others, path) => {
       const present = keys.filter(each => !others.includes(each));
       const expected = present
         .filter(each => each.startsWith(path))

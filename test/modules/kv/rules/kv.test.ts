@@ -256,10 +256,10 @@ const step = fc.record({
 });
 
 describe('keys under random operations', () => {
-  it('have the same values as in a reference implementation', () => {
+  it('have the same values as in a reference implementation', async () => {
     const net = createTestLedger();
     const outcomes = new Map<string, number>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 14 }), steps => {
         const table = new Map<string, ReferenceEntry>();
         let revisions = 0;

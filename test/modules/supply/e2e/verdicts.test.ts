@@ -81,7 +81,7 @@ function stating(hour: number, ids: readonly string[], statement: object): Bytes
   return inspect(hour, ids.filter(isItem), { ...(quantityList.length > 0 && { quantityList }), ...statement });
 }
 
-describe('on random histories', () => {
+describe('on random histories', async () => {
   /** All histories use the same numbers, so that a search lists several things. */
   function goodsOf(history: number) {
     const [fruit, juice] = [1000 + 2 * history, 1001 + 2 * history];
@@ -108,7 +108,7 @@ describe('on random histories', () => {
     ),
     picks: fc.tuple(fc.nat(99), fc.nat(99)),
   });
-  const histories = fc.sample(
+  const histories = await fc.sample(
     fc.tuple(fc.tuple(fc.nat(1), fc.nat(1), fc.nat(1)), fc.array(step, { minLength: 6, maxLength: 12 })),
     { seed: 7, numRuns: sized(3, 24), unbiased: true },
   );

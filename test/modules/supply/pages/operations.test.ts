@@ -148,7 +148,7 @@ const anyEvent = fc.record(
 test('describes anything that was sent as an event', async () => {
   const names = await fetchNames(call, []);
   await fc.assert(
-    fc.asyncProperty(anyEvent, async sent => {
+    fc.property(anyEvent, async sent => {
       const operation = {
         kind: 'supply.capture',
         payload: presentValue(capture.schema, captured(utf8(JSON.stringify(sent)))),

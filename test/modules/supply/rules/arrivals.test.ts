@@ -17,9 +17,9 @@ const addsUp = (arrived: readonly Change[], withdrawn: readonly Change[]): boole
   return withdrawn.every(([at]) => until(arrived, at) >= until(withdrawn, at));
 };
 
-it('reports an early withdrawal exactly if the times cannot be right, in any order of recording', () => {
+it('reports an early withdrawal exactly if the times cannot be right, in any order of recording', async () => {
   const outcomes = { right: 0, early: 0, merged: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(changes(12), changes(12), (arrived, withdrawals) => {
       let arrivals = arrived.reduce<readonly Arrival[]>(
         (all, [time, amount]) => addArrival(all, time, pieces(amount)),

@@ -248,9 +248,9 @@ describe('flagged events, in any order', () => {
       ),
     );
 
-  it('never change who holds what: the ledger ends like one that refused them', () => {
+  it('never change who holds what: the ledger ends like one that refused them', async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(history, steps => {
         const [flagging, refusing] = [create(), create()];
         for (const [member, event] of steps) {

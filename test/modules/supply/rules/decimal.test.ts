@@ -32,9 +32,9 @@ describe('decimals', () => {
     for (const text of ['-1', '1e21', '0.0000000000000000000000000000001']) expect(parseDecimal(text)).toBeNull();
   });
 
-  it('are exact and have a single encoding', () => {
+  it('are exact and have a single encoding', async () => {
     const arbitrary = fc.tuple(fc.bigInt({ min: 0n, max: 10n ** 20n - 1n }), fc.integer({ min: 0, max: 9 }));
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, arbitrary, ([a, i], [b, j]) => {
         const [x, y] = [parseDecimal(`${a}e-${i}`)!, parseDecimal(`${b}e-${j}`)!];
         const sum = addDecimals(x, y);
@@ -70,8 +70,8 @@ describe('times', () => {
     '2023-01-01T00:00Z',
   ])('refuse %s', text => expect(parseTime(text)).toBeNull());
 
-  it('agree with the calendar of the platform', () => {
-    fc.assert(
+  it('agree with the calendar of the platform', async () => {
+    await fc.assert(
       fc.property(
         fc.date({ min: new Date(0), max: new Date('9999-12-31T23:59:59.999Z'), noInvalidDate: true }),
         date => {

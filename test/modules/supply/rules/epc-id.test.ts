@@ -125,11 +125,11 @@ describe('ids', () => {
     expect(lotOf(id('urn:epc:id:sscc:4012345.0111111111'), 'L')).toBeNull();
   });
 
-  it('have a canonical form that is stable', () => {
+  it('have a canonical form that is stable', async () => {
     const serial = fc
       .stringMatching(/^[!"%&'()*+,\-./0-9:;<=>?A-Z_a-z]{1,20}$/)
       .filter(text => !/^\.{1,2}$/.test(text));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.stringMatching(/^\d{13}$/), serial, (digits, text) => {
         const link = `https://x.example/01/${digits}${checkDigit(digits)}/21/${encodeURIComponent(text)}`;
         const canonical = id(link).uri;
@@ -140,8 +140,8 @@ describe('ids', () => {
     );
   });
 
-  it('can be read back from state keys', () => {
-    fc.assert(
+  it('can be read back from state keys', async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[a-z][a-z0-9]{0,8}:[!-~]{1,40}$/), fc.constantFrom('', 'KGM'), (uri, unit) => {
         expect(uriOfSegment(segment(uri))).toBe(uri);
         for (const thing of [{ type: 'item', uri } as const, { type: 'lot', uri, unit } as const]) {
@@ -162,8 +162,10 @@ describe('ids', () => {
     expect(escapes).toBeLessThan(10);
   });
 
-  it('never cause an exception, whatever the text', () => {
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.webUrl({ withQueryParameters: true })), text => void read(text)));
+  it('never cause an exception, whatever the text', async () => {
+    await fc.assert(
+      fc.property(fc.oneof(fc.string(), fc.webUrl({ withQueryParameters: true })), text => void read(text)),
+    );
   });
 });
 

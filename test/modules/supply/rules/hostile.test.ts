@@ -228,11 +228,11 @@ describe('a hostile member', () => {
     expect(cost(text(32_000)) / cost(text(4_000))).toBeLessThan(24);
   });
 
-  it('cannot send a payload with two encodings', () => {
+  it('cannot send a payload with two encodings', async () => {
     const payload = { type: 'event', event: commission(1, [SERIAL(1)]), ignoreFields: ['example:a'] } as const;
     const bytes = encode(capturePayload, payload);
     expect(decode(capturePayload, bytes)).toEqual({ ok: true, value: payload });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const other = bytes.map((byte, i) => (i === at ? byte ^ flip : byte));
         const read = decode(capturePayload, other);

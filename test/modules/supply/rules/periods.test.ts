@@ -7,8 +7,8 @@ const period = fc.tuple(fc.nat(60), fc.integer({ min: -3, max: 12 })).map(([from
 /** In steps of a half, which tells periods that share a moment from those that follow each other. */
 const momentsOf = ([from, until]: Period) => Array.from({ length: 2 * (until - from) + 1 }, (_, i) => from + i / 2);
 
-it('periods behave like a set of moments', () => {
-  fc.assert(
+it('periods behave like a set of moments', async () => {
+  await fc.assert(
     fc.property(fc.array(period, { maxLength: 30, size: 'max' }), added => {
       const byThing = new Map<string, Period[]>([['crate', []]]);
       const moments = new Set<number>();

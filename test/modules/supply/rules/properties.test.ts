@@ -212,9 +212,9 @@ function checkIndexes(ledger: Ledger): void {
 }
 
 describe('any series of events', () => {
-  it('conserves quantities, keeps indexes consistent, and leaves no trace of refused events', () => {
+  it('conserves quantities, keeps indexes consistent, and leaves no trace of refused events', async () => {
     let accepted = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, story => {
         const ledger = createSupplyLedger(PREFIXES);
         const taken: Bytes[] = [];
@@ -234,10 +234,10 @@ describe('any series of events', () => {
     expect(accepted).toBeGreaterThan(300);
   });
 
-  it('conserves quantities in any order of recording, and with declared errors', () => {
+  it('conserves quantities in any order of recording, and with declared errors', async () => {
     let accepted = 0;
     let voided = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, hours, fc.iterator(fc.nat(5), { minLength: Infinity }), (story, times, picks) => {
         const ledger = createSupplyLedger(PREFIXES);
         const taken: (readonly [string, Bytes])[] = [];
@@ -266,9 +266,9 @@ describe('any series of events', () => {
     expect(voided).toBeGreaterThan(30);
   });
 
-  it('can be reverted exactly, newest first', () => {
+  it('can be reverted exactly, newest first', async () => {
     let declaredCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, story => {
         const ledger = createSupplyLedger(PREFIXES);
         const states: [string, Bytes, Readonly<Record<string, string>>][] = [];
@@ -288,55 +288,61 @@ describe('any series of events', () => {
     expect(declaredCount).toBeGreaterThan(150);
   });
 
-  it('has recalls of a thing that agree with what each recall finds, also after errors were declared', LONG, () => {
-    const all = [
-      ...PALLETS,
-      'urn:epc:idpat:sgtin:4012345.011111.*',
-      LOT('A'),
-      LOT('B'),
-      ...Array.from({ length: 99 }, (_, i) => SERIAL(i + 1)),
-    ].map(toId);
-    const processes = fc.array(processed, { maxLength: 6 });
-    let found = 0;
-    fc.assert(
-      fc.property(steps, processes, fc.iterator(fc.nat(), { minLength: Infinity }), (story, process, picks) => {
-        const ledger = createSupplyLedger(PREFIXES);
-        for (const step of process) story.splice(1 + (picks.next().value! % story.length), 0, step);
-        const captured = story.map((step, hour) => step(hour));
-        for (const each of captured) {
-          ledger.capture(...each);
-          const [who, bytes] = captured[picks.next().value! % captured.length]!;
-          if (picks.next().value! % 3 === 0) ledger.capture(who, declared(bytes));
-        }
-        const ids = all.filter(id => isRecorded(ledger.reader, id));
-        const bad = ids.filter(({ uri }) => {
-          const named = /\/10\/|\d{14}$/.test(uri) ? { quantityList: [{ epcClass: uri }] } : { epcList: [uri] };
-          return ledger.capture('acme', event(50, { disposition: 'recalled', ...named })).ok;
-        });
-        const recalled = new Map(
-          bad.map(id => [
-            id.uri,
-            runToCompletion(recall(ledger.reader, id).page(null, 500))!
-              .items.filter(isBad)
-              .map(each => each.id),
-          ]),
-        );
-        for (const id of ids) {
-          const { items } = runToCompletion(recallsOf(ledger.reader, id).page(null, 500))!;
-          const causes = items.filter(({ concern }) => !/^(contain|items|perhaps)/.test(concern)).map(each => each.id);
-          const expected = bad.filter(({ uri }) => recalled.get(uri)!.includes(id.uri)).map(({ uri }) => uri);
-          expect(causes.sort()).toEqual(expected.sort());
-          found += expected.filter(uri => uri !== id.uri).length;
-        }
-      }),
-      { numRuns: 50 },
-    );
-    expect(found).toBeGreaterThan(30);
-  });
+  it(
+    'has recalls of a thing that agree with what each recall finds, also after errors were declared',
+    LONG,
+    async () => {
+      const all = [
+        ...PALLETS,
+        'urn:epc:idpat:sgtin:4012345.011111.*',
+        LOT('A'),
+        LOT('B'),
+        ...Array.from({ length: 99 }, (_, i) => SERIAL(i + 1)),
+      ].map(toId);
+      const processes = fc.array(processed, { maxLength: 6 });
+      let found = 0;
+      await fc.assert(
+        fc.property(steps, processes, fc.iterator(fc.nat(), { minLength: Infinity }), (story, process, picks) => {
+          const ledger = createSupplyLedger(PREFIXES);
+          for (const step of process) story.splice(1 + (picks.next().value! % story.length), 0, step);
+          const captured = story.map((step, hour) => step(hour));
+          for (const each of captured) {
+            ledger.capture(...each);
+            const [who, bytes] = captured[picks.next().value! % captured.length]!;
+            if (picks.next().value! % 3 === 0) ledger.capture(who, declared(bytes));
+          }
+          const ids = all.filter(id => isRecorded(ledger.reader, id));
+          const bad = ids.filter(({ uri }) => {
+            const named = /\/10\/|\d{14}$/.test(uri) ? { quantityList: [{ epcClass: uri }] } : { epcList: [uri] };
+            return ledger.capture('acme', event(50, { disposition: 'recalled', ...named })).ok;
+          });
+          const recalled = new Map(
+            bad.map(id => [
+              id.uri,
+              runToCompletion(recall(ledger.reader, id).page(null, 500))!
+                .items.filter(isBad)
+                .map(each => each.id),
+            ]),
+          );
+          for (const id of ids) {
+            const { items } = runToCompletion(recallsOf(ledger.reader, id).page(null, 500))!;
+            const causes = items
+              .filter(({ concern }) => !/^(contain|items|perhaps)/.test(concern))
+              .map(each => each.id);
+            const expected = bad.filter(({ uri }) => recalled.get(uri)!.includes(id.uri)).map(({ uri }) => uri);
+            expect(causes.sort()).toEqual(expected.sort());
+            found += expected.filter(uri => uri !== id.uri).length;
+          }
+        }),
+        { numRuns: 50 },
+      );
+      expect(found).toBeGreaterThan(30);
+    },
+  );
 
-  it('allows errors to be declared in any order, or names the dependent events', () => {
+  it('allows errors to be declared in any order, or names the dependent events', async () => {
     const processes = fc.array(processed, { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, processes, fc.iterator(fc.nat(), { minLength: Infinity }), (story, process, picks) => {
         const ledger = createSupplyLedger(PREFIXES);
         const records = new Map<string, readonly [string, Bytes]>();

@@ -82,12 +82,12 @@ const anyStory = fc
   .array(fc.tuple(fc.constantFrom(...STEPS), choices), { minLength: 5, maxLength: 25 })
   .map(steps => steps.map(([step, chosen], i) => step(i + 1, chosen)));
 
-it('finds the same recalls from the recalls as from each item and all contents', LONG, () => {
+it('finds the same recalls from the recalls as from each item and all contents', LONG, async () => {
   const bad = fc.uniqueArray(fc.oneof(thing, thing, bulk, fc.constant(CRATES)), { minLength: 1, maxLength: 2 });
   const ids = [...LOTS, ...THINGS].map(idIn);
   const uris = ids.map(({ uri }) => uri);
   const counts = { itemsOfIt: 0, contains: 0, unconcerned: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(anyStory, bad, fc.nat(20), (story, recalled, error) => {
       const ledger = createSupplyLedger(PREFIXES);
       captureAll(ledger, [['acme', commission(0, THINGS, { quantityList: LOTS.map(each => amount(each, 9)) })]]);

@@ -94,7 +94,7 @@ it('answers as without timelines, while they grow and after a restart', async ()
       runToCompletion(recallsOf(reader, idIn(id), search(uriOf(id))).page(null, 50)),
     ]);
   await fc.assert(
-    fc.asyncProperty(story, fc.constantFrom(...ids), async (steps, bad) => {
+    fc.property(story, fc.constantFrom(...ids), async (steps, bad) => {
       const { record, reader, restart } = await createIndexedLedger();
       // The next packing of each gives it a timeline.
       const trips = range(8).flatMap(day => trip(day, containers.slice(0, 2), PALLET(0)));

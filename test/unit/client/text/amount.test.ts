@@ -39,8 +39,8 @@ describe('an amount', () => {
     expect(parseAmount(text, decimals, 'QRT')).toMatchObject({ ok: false, error: { code } });
   });
 
-  it('parses what formatAmount wrote, for every amount and every number of decimals', () => {
-    fc.assert(
+  it('parses what formatAmount wrote, for every amount and every number of decimals', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 1n, max: AMOUNT_MAX }), fc.integer({ min: 0, max: 18 }), (units, decimals) => {
         expect(parseAmount(formatAmount(units, decimals), decimals, 'QRT')).toEqual({ ok: true, value: units });
       }),

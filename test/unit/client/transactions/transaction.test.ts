@@ -129,8 +129,8 @@ describe('validUntilOf', () => {
     expect(validUntilOf(head, now) - head).toBe(expected);
   });
 
-  it('stays within the ten minutes that a network accepts, whatever the local clock says', () => {
-    fc.assert(
+  it('stays within the ten minutes that a network accepts, whatever the local clock says', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(), (nodeNow, now) => {
         const validUntil = validUntilOf(nodeNow, now);
         expect(validUntil).toBeGreaterThan(nodeNow);

@@ -53,7 +53,7 @@ describe('signs', () => {
   });
 });
 
-it('whatever it is asked, it never signs what contradicts an earlier signature', () => {
+it('whatever it is asked, it never signs what contradicts an earlier signature', async () => {
   const vote = fc.tuple(
     fc.constantFrom('proposal', 'prepare', 'commit', 'round-change'),
     fc.integer({ min: 1, max: 2 }),
@@ -86,7 +86,7 @@ it('whatever it is asked, it never signs what contradicts an earlier signature',
       signedVotes.push(request);
     }
   });
-  fc.assert(check, { numRuns: 2_000 });
+  await fc.assert(check, { numRuns: 2_000 });
 });
 
 describe('refuses', () => {

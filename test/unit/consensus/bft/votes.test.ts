@@ -107,9 +107,9 @@ describe('votes', () => {
     expect(noveltyOf(one, keyOf(2), vote(0, 1))).toBe('new');
   });
 
-  it('a quorum needs votes for one block in one view, and there is at most one', () => {
+  it('a quorum needs votes for one block in one view, and there is at most one', async () => {
     const entry = fc.tuple(fc.nat(2), fc.nat(1));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { minLength: 4, maxLength: 10 }), entries => {
         const set = equals(entries.length);
         let votes = new Map();
@@ -290,8 +290,8 @@ describe('messages', () => {
     fc.record({ type: fc.constant('status' as const), height, nonce: view, recorded: fc.boolean() }),
   );
 
-  it('decode to what was encoded, and have only one encoding', () => {
-    fc.assert(
+  it('decode to what was encoded, and have only one encoding', async () => {
+    await fc.assert(
       fc.property(messages, fc.nat(), fc.integer({ min: 1, max: 255 }), (each, at, flip) => {
         const bytes = encode(codec, each);
         expect(decode(codec, bytes)).toEqual({ ok: true, value: each });
@@ -303,8 +303,8 @@ describe('messages', () => {
     );
   });
 
-  it('sign different bytes whenever a signed field differs', () => {
-    fc.assert(
+  it('sign different bytes whenever a signed field differs', async () => {
+    await fc.assert(
       fc.property(messages, messages, (a, b) => {
         const strip = (each: Message) => {
           if (each.type === 'proposal') return { ...each, justification: null };

@@ -48,8 +48,8 @@ describe('the leader by stake', () => {
     });
   });
 
-  it('leads in proportion to its power in every range of heights', () => {
-    fc.assert(
+  it('leads in proportion to its power in every range of heights', async () => {
+    await fc.assert(
       fc.property(sets, fc.nat(2 ** 31), fc.integer({ min: 1, max: 400 }), (set, first, count) => {
         const total = totalPower(set);
         countLeaderships(set, first, count).forEach((led, i) => {
@@ -60,8 +60,8 @@ describe('the leader by stake', () => {
     );
   });
 
-  it('changes with the next view, unless it has more than 41 % of the power', () => {
-    fc.assert(
+  it('changes with the next view, unless it has more than 41 % of the power', async () => {
+    await fc.assert(
       fc.property(sets, fc.nat(2 ** 31), fc.nat(2 ** 31), (set, height, view) => {
         const leader = leaderOf(set, height, view);
         const { power } = set.find(each => each.key === leader)!;

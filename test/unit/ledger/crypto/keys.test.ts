@@ -73,8 +73,8 @@ describe('text of a public key', () => {
     expect(parsePublicKey(text)).toBeNull();
   });
 
-  test('only the text that publicKeyText returns is accepted', () => {
-    fc.assert(
+  test('only the text that publicKeyText returns is accepted', async () => {
+    await fc.assert(
       fc.property(fc.string(), text => {
         const key = parsePublicKey(text);
         expect(key === null || publicKeyText(key) === text).toBe(true);

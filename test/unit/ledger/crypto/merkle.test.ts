@@ -79,8 +79,8 @@ describe('a frontier', () => {
     expect(frontierRoot(left)).not.toBe(frontierRoot(right));
   });
 
-  test('has one peak for each one bit in its size', () => {
-    fc.assert(
+  test('has one peak for each one bit in its size', async () => {
+    await fc.assert(
       fc.property(fc.nat(600), size => {
         const ones = [...size.toString(2)].filter(bit => bit === '1').length;
         expect(frontierOf(leavesOf(size)).peaks).toHaveLength(ones);
@@ -94,7 +94,7 @@ describe('inclusion in a growing tree', () => {
   const leaves = leavesOf(2_000);
   const hashes = leaves.map(leafHash);
 
-  test('complete nodes that were saved for one size are valid for every larger one', () => {
+  test('complete nodes that were saved for one size are valid for every larger one', async () => {
     let leafCalls = 0;
     const saved = new Map<string, Hash>();
     let frontier = EMPTY_FRONTIER;
@@ -109,7 +109,7 @@ describe('inclusion in a growing tree', () => {
     }
     const nodeAt = completeNodes(leafAt, (level, position) => saved.get(`${level} ${position}`) ?? null);
     const sizes = fc.integer({ min: 1, max: leaves.length });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(), (size, any) => {
         const index = any % size;
         const proof = inclusionOf(index, size, nodeAt);
@@ -122,8 +122,8 @@ describe('inclusion in a growing tree', () => {
     expect(leafCalls).toBeLessThanOrEqual(2 * 512);
   });
 
-  test('a proof that was moved, truncated, extended or modified anywhere is refused', () => {
-    fc.assert(
+  test('a proof that was moved, truncated, extended or modified anywhere is refused', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 300 }), fc.nat(), fc.nat(), (size, anyIndex, anyPlace) => {
         const tree = leaves.slice(0, size);
         const index = anyIndex % size;

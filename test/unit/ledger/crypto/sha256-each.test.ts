@@ -24,12 +24,12 @@ function laidOut(messages: readonly Bytes[], gap: number): [Bytes, number[]] {
 const digestsOf = (prefix: Bytes, messages: readonly Bytes[]): string =>
   messages.map(each => hash('sha256', Buffer.concat([prefix, each]), 'hex')).join('');
 
-test('hashing many messages at once gives the same hashes as one by one, for any lengths', () => {
+test('hashing many messages at once gives the same hashes as one by one, for any lengths', async () => {
   // Lengths around the block size, and around the maximum that is hashed in parallel.
   const length = fc.oneof(fc.nat(130), fc.integer({ min: 950, max: 1_100 }), fc.constantFrom(54, 55, 56, 63, 64, 65));
   const message = length.chain(size => fc.uint8Array({ minLength: size, maxLength: size }));
   const prefix = fc.uint8Array({ maxLength: 70 });
-  fc.assert(
+  await fc.assert(
     fc.property(prefix, fc.array(message, { maxLength: 13 }), fc.nat(3), (before, messages, gap) => {
       const [bytes, spans] = laidOut(messages, gap);
       for (const { sha256Each, hexDigests } of [native, portable]) {

@@ -191,8 +191,8 @@ describe('a genesis file', () => {
     expect(parseGenesis(utf8(JSON.stringify(json)))).toMatchObject({ error });
   });
 
-  it('never causes an exception, whatever JSON it contains', () => {
-    fc.assert(
+  it('never causes an exception, whatever JSON it contains', async () => {
+    await fc.assert(
       fc.property(fc.json(), text => {
         expect(parseGenesis(utf8(text)).ok).toBe(false);
       }),
@@ -207,7 +207,7 @@ describe('a genesis file', () => {
       fc.constant(['x']),
     );
     const places = Object.keys(genesisJson());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...places), leaf, (place, value) => {
         expect(
           typeof refused(j => {
@@ -374,8 +374,8 @@ describe('a genesis as people write it', () => {
 });
 
 describe('a timestamp', () => {
-  it('has the same value as Date returns', () => {
-    fc.assert(
+  it('has the same value as Date returns', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 253_402_300_799_999 }), millis => {
         expect(parseUtcTime(new Date(millis).toISOString())).toBe(millis);
       }),

@@ -413,8 +413,8 @@ const action = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('offer' as const), room: fc.nat(12) }) },
 );
 
-it('offers transactions in the same order as the reference implementation', () => {
-  fc.assert(
+it('offers transactions in the same order as the reference implementation', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 60 }), actions => {
       const waiting = pool();
       const reference = referenceOrder();

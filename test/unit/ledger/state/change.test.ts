@@ -14,8 +14,8 @@ const paths = fc
   })
   .map(({ shared, byte, digests }) => digests.map(each => shortBinaryString(each.slice().fill(byte, 0, shared))));
 
-test('changes are sorted by path, however alike their paths begin and whatever their values are', () => {
-  fc.assert(
+test('changes are sorted by path, however alike their paths begin and whatever their values are', async () => {
+  await fc.assert(
     fc.property(paths, fc.integer({ min: 0, max: DIGEST_BYTES - 2 }), (unsorted, sharedBytes) => {
       const changes = new Changes();
       for (const [i, path] of unsorted.entries()) {

@@ -48,8 +48,8 @@ const state = fc.record({
 const replaced = <T>(values: readonly T[], place: number, value: T): T[] => values.with(place % values.length, value);
 
 describe('a state in chunks', () => {
-  test('is complete, and every chunk can be verified separately, for any chunk size', () => {
-    fc.assert(
+  test('is complete, and every chunk can be verified separately, for any chunk size', async () => {
+    await fc.assert(
       fc.property(state, ({ count, salt, bytesMax }) => {
         const { root, chunks, parts, outline: made } = cutOf(entriesOf(count, salt), bytesMax);
         expect(decode(outline, encode(outline, made))).toEqual({ ok: true, value: made });
@@ -114,8 +114,8 @@ describe('a large chunk', () => {
 });
 
 describe('a wrong snapshot', () => {
-  test('is refused: an outline with any change', () => {
-    fc.assert(
+  test('is refused: an outline with any change', async () => {
+    await fc.assert(
       fc.property(
         state,
         fc.nat(),
@@ -148,8 +148,8 @@ describe('a wrong snapshot', () => {
     expect(verifiedChunks(root, { shape: [0], digests: [] })).toBeNull();
   });
 
-  test('is refused: a chunk with a changed, missing, added or duplicate entry, or another chunk', () => {
-    fc.assert(
+  test('is refused: a chunk with a changed, missing, added or duplicate entry, or another chunk', async () => {
+    await fc.assert(
       fc.property(
         state,
         fc.nat(),

@@ -108,8 +108,8 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Action>({ type: 'rollback' }) },
 );
 
-test('an overlay behaves like a Map with copies as checkpoints, and its undo data restores the base', () => {
-  fc.assert(
+test('an overlay behaves like a Map with copies as checkpoints, and its undo data restores the base', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 60, size: 'max' }), actions => {
       const state = new Overlay(base);
       let model = new Map<string, Bytes | null>();

@@ -106,8 +106,8 @@ test('a leaf at a missing child does not prove a value', () => {
   expect(holds(tree, name, utf8('forged'), { ...proveState(tree, name), others: [] })).toBe(false);
 });
 
-test('any bytes that decode to a proof are its canonical encoding', () => {
-  fc.assert(
+test('any bytes that decode to a proof are its canonical encoding', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), bytes => {
       const decoded = decode(stateProof, bytes);
       if (decoded.ok) expect(encode(stateProof, decoded.value)).toEqual(bytes);

@@ -110,10 +110,10 @@ const writes = fc.array(fc.oneof({ weight: 3, arbitrary: someWrites }, { weight:
 const read = (tree: Tree): (Bytes | null)[] => POOL.map(key => tree.get(key));
 
 describe('any sequence of updates', () => {
-  test('results in the root of the content, and does not change earlier versions', () => {
+  test('results in the root of the content, and does not change earlier versions', async () => {
     let splits = 0;
     let collapses = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(writes, blocks => {
         let tree = treeFrom([]);
         const content = new Map<string, Bytes>();
@@ -143,10 +143,10 @@ describe('any sequence of updates', () => {
     expect(collapses).toBeGreaterThan(20);
   });
 
-  test('results in the same root in any order and any division into blocks', () => {
+  test('results in the same root in any order and any division into blocks', async () => {
     const content = [...contentOf(POOL)];
     const whole = treeRoot(treeFrom(content));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.shuffledSubarray(content, { minLength: content.length }),
         fc.integer({ min: 1, max: 40 }),
@@ -166,7 +166,7 @@ describe('any sequence of updates', () => {
     expect(treeRoot(tree)).toBe(treeRoot(treeFrom([])));
   });
 
-  test('on any earlier version leaves all of them with the proofs and the outline of their content', () => {
+  test('on any earlier version leaves all of them with the proofs and the outline of their content', async () => {
     const describeTree = (tree: Tree) => ({
       root: treeRoot(tree),
       values: read(tree),
@@ -177,7 +177,7 @@ describe('any sequence of updates', () => {
       maxLength: 10,
       size: 'max',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, steps => {
         const versions = [{ tree: treeFrom([]), content: new Map<string, Bytes>() }];
         for (const [from, block, isReadOnly, isAsked] of steps) {

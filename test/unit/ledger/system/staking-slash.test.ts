@@ -247,7 +247,7 @@ describe('slashing', () => {
   });
 });
 
-it('evidence decodes to the encoded value', () => {
+it('evidence decodes to the encoded value', async () => {
   const signed = fc.record({
     block: fc.nat().map(blockOf),
     signature: fc.uint8Array({ minLength: 64, maxLength: 64 }),
@@ -260,7 +260,7 @@ it('evidence decodes to the encoded value', () => {
     first: signed,
     second: signed,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(arbitrary, value => {
       expect(decode(equivocation, encode(equivocation, value))).toEqual({ ok: true, value });
     }),

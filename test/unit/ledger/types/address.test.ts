@@ -8,8 +8,8 @@ const hash = fc.uint8Array({ minLength: 32, maxLength: 32 });
 const account = hash.map(each => Uint8Array.of(1, 0, ...each));
 const reference = (bytes: Uint8Array): string => bech32m.encode('qr', bech32m.toWords(bytes));
 
-test('an address is the bech32m encoding of its bytes, and decodes to them', () => {
-  fc.assert(
+test('an address is the bech32m encoding of its bytes, and decodes to them', async () => {
+  await fc.assert(
     fc.property(account, bytes => {
       const text = addressText(bytes);
       expect(text).toBe(reference(bytes));
@@ -21,15 +21,15 @@ test('an address is the bech32m encoding of its bytes, and decodes to them', () 
   );
 });
 
-test('the bytes of an address do not change when another is decoded', () => {
-  const [first, second] = fc.sample(account, 2) as [Uint8Array, Uint8Array];
+test('the bytes of an address do not change when another is decoded', async () => {
+  const [first, second] = (await fc.sample(account, { numRuns: 2 })) as [Uint8Array, Uint8Array];
   const decoded = addressBytes(reference(first));
   addressBytes(reference(second));
   expect(decoded).toEqual(first);
 });
 
-test('an address with any one character changed is refused', () => {
-  const text = reference(fc.sample(account, 1)[0]!);
+test('an address with any one character changed is refused', async () => {
+  const text = reference((await fc.sample(account, { numRuns: 1 }))[0]!);
   for (let at = 0; at < text.length; at++) {
     // With codes beyond ASCII whose low bits are those of the right character.
     const codes = [...Array(0x80).keys(), text.charCodeAt(at) + 0x80, text.charCodeAt(at) + 0x100];
@@ -38,8 +38,8 @@ test('an address with any one character changed is refused', () => {
   }
 });
 
-test('texts with a valid checksum are refused unless they are the one encoding of a known kind', () => {
-  fc.assert(
+test('texts with a valid checksum are refused unless they are the one encoding of a known kind', async () => {
+  await fc.assert(
     fc.property(account, fc.integer({ min: 1, max: 7 }), (bytes, other) => {
       const words = bech32m.toWords(bytes);
       const refused = [

@@ -10,9 +10,9 @@ it('copies what it decodes from a Buffer', () => {
   expect(decoded).toEqual({ ok: true, value: Uint8Array.of(7, 8) });
 });
 
-it('long-lived copies that share memory do not overwrite each other', () => {
+it('long-lived copies that share memory do not overwrite each other', async () => {
   const sources = fc.array(fc.uint8Array({ maxLength: 700 }), { minLength: 20, maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(sources, all => {
       const expected = all.map(each => Array.from(each));
       const copies = all.map(each => {

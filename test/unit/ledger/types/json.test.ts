@@ -96,8 +96,8 @@ describe('strict JSON', () => {
     }
   });
 
-  it('returns the same values as JSON.parse', () => {
-    fc.assert(
+  it('returns the same values as JSON.parse', async () => {
+    await fc.assert(
       fc.property(fc.json({ maxDepth: 5 }), text => {
         const result = parse(text);
         expect(result.ok && plain(result.value)).toEqual(JSON.parse(text));
@@ -106,7 +106,7 @@ describe('strict JSON', () => {
     );
   });
 
-  it('accepts nothing that JSON.parse refuses, and never throws', () => {
+  it('accepts nothing that JSON.parse refuses, and never throws', async () => {
     const fragment = fc.constantFrom(
       '{',
       '}',
@@ -126,7 +126,7 @@ describe('strict JSON', () => {
       ' ',
       'é',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fragment, { maxLength: 12 }), parts => {
         const text = parts.join('');
         if (parse(text).ok) expect(() => JSON.parse(text)).not.toThrow();

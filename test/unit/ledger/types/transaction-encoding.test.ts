@@ -91,8 +91,8 @@ function read<T>(codec: Codec<T>, frame: Uint8Array): T {
   return decoded.value;
 }
 
-test('skipping a transaction moves past exactly its bytes', () => {
-  fc.assert(
+test('skipping a transaction moves past exactly its bytes', async () => {
+  await fc.assert(
     fc.property(transactions, value => {
       expect(decode({ read: skipTransaction }, encode(simpleCodec, value)).ok).toBe(true);
     }),
@@ -100,8 +100,8 @@ test('skipping a transaction moves past exactly its bytes', () => {
 });
 
 describe.each(Object.entries(framings))('a transaction that is received %s', (_, frameOf) => {
-  test('is decoded according to its schema', () => {
-    fc.assert(
+  test('is decoded according to its schema', async () => {
+    await fc.assert(
       fc.property(transactions, value => {
         const encoded = encode(simpleCodec, value);
         const decodedTransaction = read(transaction, frameOf(encoded));
@@ -113,8 +113,8 @@ describe.each(Object.entries(framings))('a transaction that is received %s', (_,
     );
   });
 
-  test('is refused at the same offset and for the same reason as by its schema', () => {
-    fc.assert(
+  test('is refused at the same offset and for the same reason as by its schema', async () => {
+    await fc.assert(
       fc.property(transactions, fc.nat(), fc.nat(255), fc.boolean(), (value, at, byte, cut) => {
         const damaged = encode(simpleCodec, value);
         damaged[at % damaged.length] = byte;
@@ -131,8 +131,8 @@ describe.each(Object.entries(framings))('a transaction that is received %s', (_,
     );
   });
 
-  test('keeps only its own bytes in memory, and at most a small slab', () => {
-    fc.assert(
+  test('keeps only its own bytes in memory, and at most a small slab', async () => {
+    await fc.assert(
       fc.property(transactions, value => {
         const frame = frameOf(encode(simpleCodec, value));
         const decodedTransaction = read(transaction, frame);
@@ -153,7 +153,7 @@ describe.each(Object.entries(framings))('a transaction that is received %s', (_,
 /** Whether the frame has its own memory that nobody writes to again. */
 const isAlone = (frame: Uint8Array): boolean => !Buffer.isBuffer(frame) && frame.length === frame.buffer.byteLength;
 
-const [example] = fc.sample(transactions, { seed: 1, numRuns: 1 }) as [Transaction];
+const [example] = (await fc.sample(transactions, { seed: 1, numRuns: 1 })) as [Transaction];
 
 test.each(['in a frame', 'in a Buffer', 'as a whole Buffer'] as const)(
   'a decoded transaction does not change with its frame: %s',
@@ -174,8 +174,8 @@ describe.each(Object.entries(framings))('packed transactions that are received %
     return { value, summary, signatureCost, bytes: encodeTransaction(value) };
   };
 
-  test('are the decoded ones, whatever is in their frames afterwards', () => {
-    fc.assert(
+  test('are the decoded ones, whatever is in their frames afterwards', async () => {
+    await fc.assert(
       fc.property(fc.array(transactions, { maxLength: 30, size: 'max' }), all => {
         const frames = all.map(each => frameOf(encode(simpleCodec, each)));
         const packed = packTransactions(frames);
@@ -186,14 +186,14 @@ describe.each(Object.entries(framings))('packed transactions that are received %
     );
   });
 
-  test('are refused at the same offset and for the same reason as decoded ones', () => {
+  test('are refused at the same offset and for the same reason as decoded ones', async () => {
     const damages = fc.constantFrom<(encoded: Uint8Array, at: number, byte: number) => Uint8Array>(
       (encoded, at, byte) => encoded.with(at, byte),
       (encoded, at) => encoded.subarray(0, at),
       (encoded, at, byte) => Uint8Array.of(...encoded.subarray(0, at), byte, ...encoded.subarray(at)),
       (encoded, _, byte) => Uint8Array.of(...encoded, byte),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(transactions, damages, fc.nat(), fc.nat(255), (value, damage, at, byte) => {
         const encoded = encode(simpleCodec, value);
         const damaged = damage(encoded, at % encoded.length, byte);

@@ -78,8 +78,8 @@ describe('transaction batches', () => {
     expect(sent).toEqual([]);
   });
 
-  it('round-trip, and do not decode if they are empty or too large', () => {
-    fc.assert(
+  it('round-trip, and do not decode if they are empty or too large', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 50 }), { minLength: 1, maxLength: 20 }), batch => {
         expect(decode(transactionBatch, encode(transactionBatch, batch))).toEqual({ ok: true, value: batch });
       }),

@@ -10,9 +10,9 @@ describe('framing', () => {
     expect(encodeFrames([Uint8Array.of(7, 8), new Uint8Array(0)])).toEqual(Uint8Array.of(0, 0, 0, 2, 7, 8, 0, 0, 0, 0));
   });
 
-  it('reads all messages, however the stream is split into chunks', () => {
+  it('reads all messages, however the stream is split into chunks', async () => {
     const message = fc.uint8Array({ maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(message, { maxLength: 8 }), fc.array(fc.nat(12), { minLength: 1 }), (messages, cuts) => {
         const whole = encodeFrames(messages);
         const reader = createFrameReader(40);

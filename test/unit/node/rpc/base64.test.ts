@@ -8,8 +8,8 @@ function reference(text: string): Uint8Array | null {
   return bytes.toString('base64') === text ? new Uint8Array(bytes) : null;
 }
 
-test('decodes what toBase64 encoded', () => {
-  fc.assert(
+test('decodes what toBase64 encoded', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
       expect(fromBase64(toBase64(bytes))).toEqual(bytes);
     }),
@@ -38,13 +38,13 @@ test.each([
   expect(fromBase64(text)).toBeNull();
 });
 
-test('agrees with the reference implementation for any text', () => {
+test('agrees with the reference implementation for any text', async () => {
   const letter = fc.constantFrom(...'ABZaz059+/=-_ \n!ÿ€');
   const near = fc
     .tuple(fc.base64String({ maxLength: 40 }), fc.nat(40), letter)
     .map(([text, at, put]) => text.slice(0, at) + put + text.slice(at + 1));
   const any = fc.oneof(near, fc.string({ unit: letter, maxLength: 12 }), fc.base64String(), fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(any, text => {
       expect(fromBase64(text)).toEqual(reference(text));
     }),

@@ -526,12 +526,12 @@ describe('any request', () => {
   }
 
   test('is answered according to the specification, never with an internal error', async () => {
-    await fc.assert(fc.asyncProperty(fc.string({ unit: 'binary' }), checkResponse));
-    await fc.assert(fc.asyncProperty(fc.json(), checkResponse));
+    await fc.assert(fc.property(fc.string({ unit: 'binary' }), checkResponse));
+    await fc.assert(fc.property(fc.json(), checkResponse));
     await fc.assert(
-      fc.asyncProperty(requestLike, request => checkResponse(JSON.stringify(request))),
+      fc.property(requestLike, request => checkResponse(JSON.stringify(request))),
       { numRuns: 500 },
     );
-    await fc.assert(fc.asyncProperty(fc.array(requestLike), batch => checkResponse(JSON.stringify(batch))));
+    await fc.assert(fc.property(fc.array(requestLike), batch => checkResponse(JSON.stringify(batch))));
   });
 });

@@ -34,8 +34,8 @@ function lead(items: readonly Item[], served: readonly Item[], measure: (items: 
   return Math.max(...amounts(CALLERS)) - Math.min(...amounts(waiting));
 }
 
-it('serves callers in turn, and the items of each in order', () => {
-  fc.assert(
+it('serves callers in turn, and the items of each in order', async () => {
+  await fc.assert(
     fc.property(arrivals, items => {
       const served = drain(queueOf(items));
       for (const caller of CALLERS) expect(of(served, caller)).toEqual(of(items, caller));
@@ -45,8 +45,8 @@ it('serves callers in turn, and the items of each in order', () => {
   );
 });
 
-it('gives callers equal costs, whatever the cost of their items', () => {
-  fc.assert(
+it('gives callers equal costs, whatever the cost of their items', async () => {
+  await fc.assert(
     fc.property(arrivals, fc.integer({ min: 5, max: 100 }), (items, quantum) => {
       const queue = queueOf(items);
       const served: Item[] = [];
@@ -63,8 +63,8 @@ it('gives callers equal costs, whatever the cost of their items', () => {
   );
 });
 
-it('keeps its bound at the cost of the caller with the most, which loses its newest', () => {
-  fc.assert(
+it('keeps its bound at the cost of the caller with the most, which loses its newest', async () => {
+  await fc.assert(
     fc.property(arrivals, fc.integer({ min: 1, max: 12 }), (items, sizeMax) => {
       const waiting: Item[] = [];
       function onDrop(item: Item): void {
@@ -84,8 +84,8 @@ it('keeps its bound at the cost of the caller with the most, which loses its new
   );
 });
 
-it('either serves or drops each item, once, and leaves no listener on its signal', () => {
-  fc.assert(
+it('either serves or drops each item, once, and leaves no listener on its signal', async () => {
+  await fc.assert(
     fc.property(arrivals, fc.nat(20), (items, servedBefore) => {
       const [cancelled, kept] = [new AbortController(), new AbortController()];
       const isCancelled = (item: Item): boolean => item.cost % 2 === 0;
@@ -102,8 +102,8 @@ it('either serves or drops each item, once, and leaves no listener on its signal
   );
 });
 
-it('starts all items but those of a caller that runs its most', () => {
-  fc.assert(
+it('starts all items but those of a caller that runs its most', async () => {
+  await fc.assert(
     fc.property(
       arrivals,
       fc.integer({ min: 1, max: 3 }),
@@ -126,8 +126,8 @@ it('starts all items but those of a caller that runs its most', () => {
   );
 });
 
-it('can serve in order of arrival, out of turn', () => {
-  fc.assert(
+it('can serve in order of arrival, out of turn', async () => {
+  await fc.assert(
     fc.property(arrivals, items => {
       const queue = queueOf(items);
       expect(items.map(() => queue.shiftLowest(item => item.at))).toEqual(items);

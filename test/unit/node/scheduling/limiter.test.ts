@@ -27,8 +27,8 @@ describe('a limiter', () => {
     expect([limiter.of('a').borrow(0), limiter.debtMs('a'), limiter.of('b').borrow(1)]).toEqual([11_000, 11_000, 0]);
   });
 
-  it('never admits more than the rate, a full bucket and one more request, for a key or for a parent', () => {
-    fc.assert(
+  it('never admits more than the rate, a full bucket and one more request, for a key or for a parent', async () => {
+    await fc.assert(
       fc.property(requests, all => {
         let now = 0;
         const parent = new TokenBucket({ perSecond: 15, burst: 20 }, () => now);
@@ -44,8 +44,8 @@ describe('a limiter', () => {
     );
   });
 
-  it('admits a request after the time that it has named', () => {
-    fc.assert(
+  it('admits a request after the time that it has named', async () => {
+    await fc.assert(
       fc.property(requests, all => {
         let now = 0;
         const parent = new TokenBucket({ perSecond: 15, burst: 20 }, () => now);
@@ -59,8 +59,8 @@ describe('a limiter', () => {
     );
   });
 
-  it('answers the same whether or not it is pruned, and forgets all keys in the end', () => {
-    fc.assert(
+  it('answers the same whether or not it is pruned, and forgets all keys in the end', async () => {
+    await fc.assert(
       fc.property(requests, all => {
         let now = 0;
         const create = () => new Limiter({ perSecond: 125, burst: 10 }, { now: () => now });

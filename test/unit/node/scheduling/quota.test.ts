@@ -16,8 +16,8 @@ function afterRequests(all: readonly { caller: number; count: number }[]) {
   return { quota, granted };
 }
 
-it('leaves an equal share to a newcomer, whatever the others have taken', () => {
-  fc.assert(
+it('leaves an equal share to a newcomer, whatever the others have taken', async () => {
+  await fc.assert(
     fc.property(requests, all => {
       const { quota } = afterRequests(all);
       const share = MAX / (quota.callers + 1);
@@ -27,8 +27,8 @@ it('leaves an equal share to a newcomer, whatever the others have taken', () => 
   );
 });
 
-it('exceeds its limit by no more than one request, and the share that each caller had when it came', () => {
-  fc.assert(
+it('exceeds its limit by no more than one request, and the share that each caller had when it came', async () => {
+  await fc.assert(
     fc.property(requests, all => {
       const { quota } = afterRequests(all);
       let bound = MAX + 30;
@@ -39,8 +39,8 @@ it('exceeds its limit by no more than one request, and the share that each calle
   );
 });
 
-it('keeps nothing of callers that have released everything', () => {
-  fc.assert(
+it('keeps nothing of callers that have released everything', async () => {
+  await fc.assert(
     fc.property(requests, all => {
       const { quota, granted } = afterRequests(all);
       for (const { caller, count } of granted) quota.add(caller, -count);

@@ -4,9 +4,9 @@ import { createExtentAllocator } from '../../../../node/state/extents.ts';
 
 const KIB = 1_024;
 
-it('never hands out a byte twice, and has one gap when everything is freed', () => {
+it('never hands out a byte twice, and has one gap when everything is freed', async () => {
   const step = fc.record({ length: fc.nat(20 * KIB), freed: fc.array(fc.nat(), { maxLength: 1 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100, size: 'max' }), steps => {
       const extents = createExtentAllocator();
       const held: [offset: number, length: number][] = [];

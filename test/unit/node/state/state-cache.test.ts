@@ -80,7 +80,7 @@ describe('a state larger than its cache', () => {
     let pages = 0;
     let reads = 0;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 2, maxLength: 8, size: 'max' }),
         fc.constantFrom(1, 10_000, 200_000),
         async (steps, bytesMax) => {

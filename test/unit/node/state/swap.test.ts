@@ -19,21 +19,17 @@ const bytes = fc.uint8Array({ maxLength: 9_000, size: 'max' });
 describe('the swap', () => {
   it('reads back what was written, whatever was freed and written meanwhile', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.array(bytes, { maxLength: 4 }), { maxLength: 12 }),
-        fc.nat(),
-        async (rounds, seed) => {
-          const { swap } = await scene();
-          const held = new Map<SwapPointer, Bytes>();
-          for (const [i, lists] of rounds.entries()) {
-            const pointers = lists.map(swap.write);
-            for (const [at, pointer] of pointers.entries()) held.set(pointer, lists[at]!);
-            const freed = [...held.keys()][(seed + i) % Math.max(1, held.size)];
-            if (freed !== undefined && held.delete(freed)) swap.free(freed);
-            for (const [pointer, content] of held) expect(swap.read(pointer)).toEqual(content);
-          }
-        },
-      ),
+      fc.property(fc.array(fc.array(bytes, { maxLength: 4 }), { maxLength: 12 }), fc.nat(), async (rounds, seed) => {
+        const { swap } = await scene();
+        const held = new Map<SwapPointer, Bytes>();
+        for (const [i, lists] of rounds.entries()) {
+          const pointers = lists.map(swap.write);
+          for (const [at, pointer] of pointers.entries()) held.set(pointer, lists[at]!);
+          const freed = [...held.keys()][(seed + i) % Math.max(1, held.size)];
+          if (freed !== undefined && held.delete(freed)) swap.free(freed);
+          for (const [pointer, content] of held) expect(swap.read(pointer)).toEqual(content);
+        }
+      }),
       { numRuns: 40 },
     );
   });

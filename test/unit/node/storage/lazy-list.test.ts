@@ -25,8 +25,8 @@ const receipts: fc.Arbitrary<Receipt[]> = fc.array(
 const codec = list(receipt, 100);
 const split = (bytes: Uint8Array) => lazyList(bytes, skipReceipt, item => decodeTrusted(receipt, item));
 
-test('each receipt of an encoded list is found, and none after the last', () => {
-  fc.assert(
+test('each receipt of an encoded list is found, and none after the last', async () => {
+  await fc.assert(
     fc.property(receipts, all => {
       const found = split(encode(codec, all));
       if (!found.ok) throw new Error(found.error.reason);
@@ -36,8 +36,8 @@ test('each receipt of an encoded list is found, and none after the last', () => 
   );
 });
 
-test('a list that is cut off, or followed by more bytes, is refused', () => {
-  fc.assert(
+test('a list that is cut off, or followed by more bytes, is refused', async () => {
+  await fc.assert(
     fc.property(receipts, fc.nat(), (all, at) => {
       const bytes = encode(codec, all);
       expect(split(bytes.subarray(0, at % bytes.length)).ok).toBe(false);

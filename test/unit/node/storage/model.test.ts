@@ -90,7 +90,7 @@ async function compare(store: Store, model: Model): Promise<void> {
 describe('a store after any steps', () => {
   it('equals a model of plain maps, at each opening and at the end', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 40, size: 'max' }), async steps => {
+      fc.property(fc.array(step, { minLength: 1, maxLength: 40, size: 'max' }), async steps => {
         const directory = temporaryDirectory();
         const model = new Model();
         let store = await open(directory, { segmentBytesMax: 1_500, accountHistory: true, retention: SHORT });

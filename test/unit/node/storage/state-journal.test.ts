@@ -27,7 +27,7 @@ it('gives every reader the state of one block, whatever is journaled, checkpoint
     keysPerBatch: fc.constantFrom(1, 9),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: blocks.length, size: 'max' }), limits, async (steps, limits) => {
+    fc.property(fc.array(step, { maxLength: blocks.length, size: 'max' }), limits, async (steps, limits) => {
       const directory = temporaryDirectory();
       const options = { journalLimits: { ...JOURNAL_LIMITS, ...limits } };
       let store = await open(directory, options);

@@ -10,10 +10,10 @@ import { viewOf } from '../../../../../modules/coordination/rules/store.ts';
 import { alice, op } from '../../../../unit/ledger/fixtures.ts';
 import { del, granting, id, namespace, put, start, writing } from '../../rules/ledger.ts';
 
-it('shows the keys of the ledger at each revision, however its pages and the sweeps fall', () => {
+it('shows the keys of the ledger at each revision, however its pages and the sweeps fall', async () => {
   let reloads = 0;
   const moves = fc.array(fc.tuple(fc.nat(9), fc.nat(4)), { minLength: 60, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(moves, all => {
       const ledger = start();
       const expected = new Map<number, KeyRecord[]>([[1, []]]);

@@ -33,10 +33,10 @@ it('decodes a multi', () => {
   });
 });
 
-it('decodes or refuses whatever is made of valid requests', () => {
+it('decodes or refuses whatever is made of valid requests', async () => {
   const number = fc.oneof(fc.constantFrom(-1, -2, 0, 2 ** 31 - 1, -(2 ** 31), ...Object.values(OPCODES)), fc.integer());
   const counts = { decoded: 0, refused: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...SAMPLES),
       fc.array(fc.tuple(fc.nat(), number), { maxLength: 3 }),

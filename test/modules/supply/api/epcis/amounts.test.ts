@@ -34,11 +34,11 @@ it('compares amounts in units that it does not know only with the same unit', ()
   expect(compareAmounts(amount('2', 'P1'), amount('1', 'KGM'))).toBeNaN();
 });
 
-it('compares temperatures in the order of their values in kelvin', () => {
+it('compares temperatures in the order of their values in kelvin', async () => {
   const kelvin = { KEL: (t: number) => t, CEL: (t: number) => t + 273.15, FAH: (t: number) => (t + 459.67) / 1.8 };
   const unit = fc.constantFrom(...(Object.keys(kelvin) as (keyof typeof kelvin)[]));
   const degrees = fc.integer({ min: -5_000, max: 5_000 }).map(tenths => tenths / 10);
-  fc.assert(
+  await fc.assert(
     fc.property(degrees, unit, degrees, unit, (a, unitA, b, unitB) => {
       const difference = kelvin[unitA](a) - kelvin[unitB](b);
       // Closer together, the rounding of the floating-point numbers would count.

@@ -34,9 +34,9 @@ function spyOnSingles() {
 describe.runIf(isFused())('with the WebAssembly', () => {
   const curve = createCurve();
 
-  test('a point is decoded exactly if it is on the curve', () => {
+  test('a point is decoded exactly if it is on the curve', async () => {
     const y = fc.oneof(fc.bigInt({ min: 2n, max: Fp.ORDER - 2n }), fc.constantFrom(2n, 3n, Fp.ORDER - 2n));
-    fc.assert(
+    await fc.assert(
       fc.property(y, fc.boolean(), (value, isOdd) => {
         const encoded = bytesOf(value + (isOdd ? 2n ** 255n : 0n));
         expect(decompress(curve, encoded, 1, ENTRIES)).toBe(ed25519.utils.isValidPublicKey(encoded, false));
@@ -45,13 +45,13 @@ describe.runIf(isFused())('with the WebAssembly', () => {
     );
   });
 
-  test('a sum has small order exactly if it has in the arithmetic of noble, also for digits that all carry', () => {
+  test('a sum has small order exactly if it has in the arithmetic of noble, also for digits that all carry', async () => {
     const sum = new Pippenger(curve);
     const below = (limit: bigint) =>
       fc.oneof(fc.constantFrom(0n, 1n, limit - 1n, limit / 2n, limit / 3n), fc.bigInt({ min: 0n, max: limit - 1n }));
     const terms = (limit: bigint) =>
       fc.array(fc.tuple(below(limit), fc.bigInt({ min: 1n, max: 3n }), fc.nat(7)), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(terms(2n ** 253n), terms(2n ** 128n), fc.boolean(), (long, short, isBalanced) => {
         const total = [...long, ...short].reduce((all, [scalar, secret]) => all + scalar * secret, 0n);
         const all = [[Fn.create(-total + (isBalanced ? 0n : 1n)), 1n, 0] as const, ...long, ...short];
@@ -93,8 +93,8 @@ test('claims of the strict rule join no batch', () => {
   expect(singles).toHaveBeenCalledTimes(20);
 });
 
-test('one changed bit is found wherever it is in a batch', () => {
-  fc.assert(
+test('one changed bit is found wherever it is in a batch', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: BATCH_MIN, max: 40 }), fc.nat(), fc.nat(511), (count, position, bit) => {
       const [claims, at] = [CLAIMS.slice(0, count), position % count];
       const signature = claims[at]!.signature.slice();

@@ -56,7 +56,7 @@ describe.runIf(isFused())('on this processor', () => {
     expect(signOf(floats, result / 8) === 0).toBe(expected % PRIME === 0n);
   }
 
-  test('products and squares are exact for the largest limbs that factors may have', () => {
+  test('products and squares are exact for the largest limbs that factors may have', async () => {
     const part = fc.oneof(fc.constantFrom(-1, 0, 1), fc.double({ min: -1, max: 1, noNaN: true }));
     const parts = fc.array(part, { minLength: LIMBS, maxLength: LIMBS });
     function write(address: number, terms: number, fractions: number[]): void {
@@ -67,7 +67,7 @@ describe.runIf(isFused())('on this processor', () => {
       }
     }
     const whole = [1, 1 - 2 ** -43].map(fraction => new Array(LIMBS).fill(fraction));
-    fc.assert(
+    await fc.assert(
       fc.property(parts, parts, (first, second) => {
         write(left, 3, first);
         write(right, 4, second);
@@ -80,9 +80,9 @@ describe.runIf(isFused())('on this processor', () => {
     );
   });
 
-  test('a number that is written counts as one term, and a multiple of p as 0', () => {
+  test('a number that is written counts as one term, and a multiple of p as 0', async () => {
     const edges = fc.constantFrom(0n, 1n, PRIME - 1n, PRIME, 2n ** 254n - 1n, 2n ** 254n, 2n ** 256n - 1n);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(edges, fc.bigInt({ min: 0n, max: 2n ** 256n - 1n })), value => {
         for (const lane of [0, 1]) writeNumber(numberToBytesLE(value, 32), 0, floats, result / 8 + lane);
         expectResult(BigInt.asUintN(255, value));

@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BoundedMap } from '../../../../../ledger/types/support/bounded-map.ts';
 
-it('keeps the entries that were set last, whatever was deleted or set again in between', () => {
+it('keeps the entries that were set last, whatever was deleted or set again in between', async () => {
   const step = fc.record({ key: fc.nat(12), deletes: fc.oneof(fc.constant(false), fc.boolean()) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(5), fc.array(step, { maxLength: 200, size: 'max' }), (sizeMax, steps) => {
       const map = new BoundedMap(sizeMax);
       let kept = [];

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest';
 import { toHex } from '../../../../../ledger/types/bytes.ts';
 import { canonicalText, createInterner } from '../../../../../ledger/types/support/interned.ts';
 
-test('returns the same text as without a cache, at any offset and for any table size', () => {
+test('returns the same text as without a cache, at any offset and for any table size', async () => {
   // Few different bytes and few slots, so that texts are found and replaced often, and confusing them would be noticed.
   const key = fc.uint8Array({ max: 3, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(2, 4, 64), fc.array(fc.tuple(key, key, key), { maxLength: 200 }), (slots, frames) => {
       const texts = createInterner(slots, 3, toHex);
       for (const [before, bytes, after] of frames) {

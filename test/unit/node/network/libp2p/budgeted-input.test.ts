@@ -4,8 +4,8 @@ import { budgetInput, INPUT_PIECE_BYTES } from '../../../../../node/network/libp
 
 const action = fc.oneof(fc.constantFrom('pause', 'resume', 'step'), fc.integer({ min: 1, max: 4 * INPUT_PIECE_BYTES }));
 
-it('delivers all input in order and in pieces, only in steps, whenever the library pauses and resumes', () => {
-  fc.assert(
+it('delivers all input in order and in pieces, only in steps, whenever the library pauses and resumes', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { size: 'medium' }), actions => {
       const [sent, received, steps]: [Uint8Array[], Uint8Array[], (() => void)[]] = [[], [], []];
       let [isReading, stepsRun] = [true, 0];

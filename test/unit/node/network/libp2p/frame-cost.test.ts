@@ -7,10 +7,10 @@ import { yamuxFrame } from './yamux-frame.ts';
 
 const data = (length: number) => yamuxFrame(0, 0, 1, length, new Uint8Array(length).fill(255));
 
-it('accepts data frames up to the limit, in any chunks, and ignores the length field of other frames', () => {
+it('accepts data frames up to the limit, in any chunks, and ignores the length field of other frames', async () => {
   const others = [1, 2, 3].map(type => fc.nat().map(length => yamuxFrame(type, 0, 0, length)));
   const frame = fc.oneof(fc.nat(40).map(data), ...others);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame), fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 }), (frames, cuts) => {
       const whole = concatBytes(...frames, data(41));
       const allowed = whole.length - 41;

@@ -13,9 +13,9 @@ const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: 
 const newSecrets = () => [randomBytes(12), new Uint8Array(), randomBytes(32)] as const;
 
 describe('the cipher of Noise', () => {
-  it('agrees with the reference, and leaves the ciphertext of a handshake as it is', () => {
+  it('agrees with the reference, and leaves the ciphertext of a handshake as it is', async () => {
     const secrets = fc.tuple(bytes(12), fc.oneof(bytes(0), bytes(32)), bytes(32));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2_000, size: 'max' }), secrets, (plaintext, rest) => {
         const ciphertext = encrypt(plaintext, ...rest);
         expect(toHex(decrypt(ciphertext, ...rest))).toBe(toHex(plaintext));

@@ -32,9 +32,9 @@ it('sends the collected credit of a stream once it is large enough', () => {
   expect(transform(credit(3, CREDIT_BYTES_MIN))).toEqual(credit(3, 2 * CREDIT_BYTES_MIN - 1));
 });
 
-it('loses no credit, and withholds a limited amount from a limited number of streams', () => {
+it('loses no credit, and withholds a limited amount from a limited number of streams', async () => {
   const one = fc.record({ stream: fc.integer({ min: 1, max: 100 }), bytes: fc.integer({ min: 1, max: 40_000 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(one, { maxLength: 400 }), updates => {
       const transform = coalesceWindowUpdates();
       const withheld = new Map<number, number>();

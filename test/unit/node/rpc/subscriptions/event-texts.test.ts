@@ -11,10 +11,10 @@ const receiptWith = (keys: readonly string[]): Receipt => ({
   events: keys.map(key => ({ kind: 'kv.changed', attributes: { key } })),
 });
 
-test('a search finds the same transactions as comparing every text, also across runs', () => {
+test('a search finds the same transactions as comparing every text, also across runs', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '/', '\uffff', '😀'), maxLength: 6 });
   const block = fc.array(fc.array(text, { maxLength: 60, size: 'max' }), { maxLength: 60, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(block, fc.array(text, { maxLength: 4 }), (keys, prefixes) => {
       const matches = (key: string) => prefixes.some(each => key.startsWith(each));
       const expected = keys.flatMap((each, at) => (each.some(matches) ? at : []));

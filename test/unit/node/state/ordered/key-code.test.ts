@@ -9,9 +9,9 @@ const codeOf = (key: string): Uint8Array => {
 };
 const ascii = fc.oneof(fc.string({ unit: 'binary-ascii' }), fc.stringMatching(/^[0-9a-f/]*$/));
 
-test('a key can be read from its code', () => {
+test('a key can be read from its code', async () => {
   const key = fc.oneof(ascii, fc.constant('~'.repeat(1_024)));
-  fc.assert(
+  await fc.assert(
     fc.property(key, each => {
       const code = new Uint8Array(CODE_BYTES_MAX).fill(0xff);
       expect(decodeKey(code, encodeKey(each, code))).toBe(each);
@@ -19,8 +19,8 @@ test('a key can be read from its code', () => {
   );
 });
 
-test('codes have the order of the keys, also of one that is not ASCII', () => {
-  fc.assert(
+test('codes have the order of the keys, also of one that is not ASCII', async () => {
+  await fc.assert(
     fc.property(
       ascii,
       ascii,

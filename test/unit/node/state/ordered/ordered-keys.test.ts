@@ -51,7 +51,7 @@ describe('ordered keys', () => {
     { bytesMax: Number.POSITIVE_INFINITY, padding: 0, numRuns: 100 },
     { bytesMax: 0, padding: 0, numRuns: 20 },
     { bytesMax: 64 * 1024, padding: 950, numRuns: 30 },
-  ])('equal a plain set after any changes, in $bytesMax bytes of memory', ({ bytesMax, padding, numRuns }) => {
+  ])('equal a plain set after any changes, in $bytesMax bytes of memory', async ({ bytesMax, padding, numRuns }) => {
     // Many keys end with a hash, so that they fill several leaves.
     const key = fc
       .tuple(fc.stringMatching(/^[ab]\/[a-d]{0,4}$/), fc.constantFrom('', '/', '/~'))
@@ -62,7 +62,7 @@ describe('ordered keys', () => {
       after: fc.option(fc.oneof(key, fc.string())),
       limit: fc.integer({ min: 1, max: 600 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(key),
         fc.array(change, { maxLength: 2_000, size: 'max' }),

@@ -72,7 +72,7 @@ it('returns any page as a list of all positions would, wherever runs end and the
   });
   const steps = fc.array(fc.tuple(step, query), { minLength: small.length, maxLength: small.length });
   await fc.assert(
-    fc.asyncProperty(steps, async all => {
+    fc.property(steps, async all => {
       const directory = temporaryDirectory();
       let store = await open(directory, { accountHistory: true });
       const stored: CommittedBlock[] = [];

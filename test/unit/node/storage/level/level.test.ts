@@ -31,9 +31,9 @@ const idText = fc.uint8Array({ minLength: 32, maxLength: 32 }).map(bytes => Buff
 const plain = (bytes: Bytes): Bytes => new Uint8Array(bytes);
 
 describe('keys', () => {
-  it('are the same in a reusable buffer as in an array of their own', () => {
+  it('are the same in a reusable buffer as in an array of their own', async () => {
     const allocate = scratchAllocator();
-    fc.assert(
+    await fc.assert(
       fc.property(keyText, idText, (text, id) => {
         const ofText = concatBytes(Uint8Array.of(BUCKET.state), utf8(text));
         const ofId = concatBytes(Uint8Array.of(BUCKET.height), fromHex(id)!);
@@ -80,7 +80,7 @@ describe('a batch', () => {
     const level = await openLevel(temporaryDirectory());
     const write = fc.tuple(keyText, fc.option(value));
     await fc.assert(
-      fc.asyncProperty(fc.array(write, { maxLength: 30 }), async writes => {
+      fc.property(fc.array(write, { maxLength: 30 }), async writes => {
         const [keys, values] = [scratchAllocator(), scratchAllocator()];
         await level.write(batch => {
           for (const [text, bytes] of writes) {
@@ -146,7 +146,7 @@ describe('the state changes of blocks that are written together', () => {
     const changes = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'dé'), fc.option(value)), { maxLength: 6 });
     const shape = fc.array(changes, { minLength: 1, maxLength: 6 });
     await fc.assert(
-      fc.asyncProperty(shape, async blocks => {
+      fc.property(shape, async blocks => {
         const level = await openLevel(temporaryDirectory());
         const expected = new Map<string, Bytes>();
         const effects = blocks.map((after, height) => ({

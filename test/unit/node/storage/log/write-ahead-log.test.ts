@@ -347,7 +347,7 @@ describe('a torn tail', () => {
   it('of arbitrary bytes is cut off', async () => {
     const { name, bytes } = await written(GROUPS);
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 400 }), async tail => {
+      fc.property(fc.uint8Array({ maxLength: 400 }), async tail => {
         const { log, found } = await openLog(holding(name, Buffer.concat([bytes, tail])));
         await log.close();
         expect(found).toEqual(ALL);

@@ -71,7 +71,7 @@ it('finds what a list of all entries has, before, during and after merges', asyn
   const count = fc.oneof(fc.constantFrom(1, 255, 256, 257, 512), fc.integer({ min: 1, max: 1_500 }));
   const steps = fc.array(fc.tuple(count, fc.nat(1_000), fc.nat(30 * BLOCK)), { maxLength: 30, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(steps, fc.constantFrom(3, 101, 100_003), async (steps, tags) => {
+    fc.property(steps, fc.constantFrom(3, 101, 100_003), async (steps, tags) => {
       const { level, runs, close } = await opened();
       const counts: number[] = [];
       for (const [count, like, below] of steps) {
@@ -87,9 +87,9 @@ it('finds what a list of all entries has, before, during and after merges', asyn
   );
 });
 
-it('keeps few runs, and writes each entry few times, whatever the sizes of batches are', () => {
+it('keeps few runs, and writes each entry few times, whatever the sizes of batches are', async () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 16 }), { minLength: 1, maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, pattern => {
       let runs: Run[] = [];
       let [added, written] = [0, 0];

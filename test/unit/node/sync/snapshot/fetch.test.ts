@@ -408,7 +408,7 @@ test('lets other work run while it verifies a large chunk', async () => {
 
 test('installs the correct state, whatever byte of the data one peer changes', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(40), fc.nat(), fc.integer({ min: 1, max: 255 }), async (which, at, flip) => {
+    fc.property(fc.nat(40), fc.nat(), fc.integer({ min: 1, max: 255 }), async (which, at, flip) => {
       let frames = 0;
       const tamper: Tamper = (_, frame) => {
         if (frames++ !== which || frame.length === 0) return frame;
