@@ -60,5 +60,11 @@ export async function campaign(context: TestContext, plan: Plan) {
   const sent = await load.finish();
   const height = await waitForSameHead(network.nodes);
   await reach(height);
-  return { rpc: validator!.rpc, source, height, sentIds: sent.map(({ transaction }) => transaction.id).sort() };
+  return {
+    network,
+    rpc: validator!.rpc,
+    source,
+    height,
+    sentIds: sent.map(({ transaction }) => transaction.id).sort(),
+  };
 }

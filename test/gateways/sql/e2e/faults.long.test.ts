@@ -11,9 +11,15 @@ describe.skipIf(!hasPostgres)(postgresTitle('an export under load'), () => {
     const postgres = await startPostgres();
     context.onTestFinished(() => postgres.stop());
     const databases = [await newPostgres(postgres), newSqlite()];
-    const { rpc, source, height, sentIds } = await campaign(context, {
-      commands: ({ directory }) =>
-        databases.map(({ to }) => ['sql', '--to', to, '--genesis', join(directory, 'genesis.json')]),
+    const argsOf = ({ to }: { to: string }, { directory }: { directory: string }) => [
+      'sql',
+      '--to',
+      to,
+      '--genesis',
+      join(directory, 'genesis.json'),
+    ];
+    const { network, rpc, source, height, sentIds } = await campaign(context, {
+      commands: network => databases.map(db => argsOf(db, network)),
       everyMs: 4,
       async crash() {
         await postgres.kill();
@@ -22,7 +28,7 @@ describe.skipIf(!hasPostgres)(postgresTitle('an export under load'), () => {
       },
     });
     const fresh = await newPostgres(postgres);
-    expect((await runCommand(['export', 'sql', '--to', fresh.to, ...source, '--json'])).json()).toMatchObject({
+    expect((await runCommand(['export', ...argsOf(fresh, network), ...source, '--json'])).json()).toMatchObject({
       height,
     });
     const expected = await contentOf(fresh);
