@@ -17,6 +17,7 @@ export { VERSION } from '../node/version.ts';
 export { type Listener, listen } from './auth/listener.ts';
 export { type Access, admit, checkHost, loadAuthSettings, openAccess } from './gateway/access.ts';
 export { receiveBody } from './gateway/body.ts';
+export { pinNetwork } from './gateway/network.ts';
 export { createGatewayApp, listenAt, type RunningGateway } from './gateway/server.ts';
 export { ignoreStdoutErrors } from './gateway/stdout.ts';
 export { createWarningLimit } from './output/warnings.ts';

@@ -110,6 +110,7 @@ async function issue({ scope: scopes, ttl, name }: TokenOptions, { home, output 
       message: `the node of ${home} takes no tokens of its own`,
       hint: `run quorate auth init --home ${quoted(home)} first`,
     });
+  if (scopes.some(isKindScope)) (await import('../../gateways/http/kinds.ts')).checkKindScopes(scopes);
   const { issuedDirectory, loadAuthKey, signToken, tokenId } = await localTokens();
   const now = Date.now();
   const token = await signToken(loadAuthKey(home), { subject: name, scopes, expiresAt: now + ttl });

@@ -3,6 +3,7 @@
 import type { ChainStatus } from '../../client/api.ts';
 import type { Consistency } from '../../client/rpc/consistency.ts';
 import { RETRY_INTERVAL_MS } from '../../client/rpc/failover.ts';
+import type { NetworkPin } from '../../client/rpc/network-pin.ts';
 import { withoutPassword } from '../../client/rpc/node-url.ts';
 import { RETRY_TIMEOUT_MS, type Rpc, readingLocally, rpcClient } from '../../client/rpc/rpc.ts';
 import { pause } from '../../client/rpc/timer.ts';
@@ -17,16 +18,19 @@ export interface Nodes {
   readonly urls: readonly string[];
   readonly rpc: Rpc;
   readonly consistency?: Consistency | undefined;
+  /** Every further client of these nodes needs it too. */
+  readonly pin?: NetworkPin | undefined;
 }
 
 /** Returns a client for each node, to spread batches over all of them. Each client falls back to the other nodes. */
-export const roundRobinClients = (urls: readonly string[]): readonly Rpc[] =>
-  urls.map((_, i) => rpcClient({ urls: [...urls.slice(i), ...urls.slice(0, i)] }));
+export const roundRobinClients = (urls: readonly string[], pin?: NetworkPin): readonly Rpc[] =>
+  urls.map((_, i) => rpcClient({ urls: [...urls.slice(i), ...urls.slice(0, i)], pin }));
 
-export const nodesAt = (urls: readonly string[], consistency?: Consistency): Nodes => ({
+export const nodesAt = (urls: readonly string[], consistency?: Consistency, pin?: NetworkPin): Nodes => ({
   urls,
   consistency,
-  rpc: rpcClient({ urls, consistency }),
+  pin,
+  rpc: rpcClient({ urls, consistency, pin }),
 });
 
 /**
@@ -51,14 +55,14 @@ export async function selectForSending<T extends Nodes & { readonly output: Outp
 }
 
 async function findSynced<T extends Nodes>(nodes: T): Promise<{ readonly nodes: T; readonly isCutOff: boolean }> {
-  const { urls, rpc } = nodes;
+  const { urls, rpc, consistency, pin } = nodes;
   for (const began = performance.now(); ; await pause(RETRY_INTERVAL_MS)) {
     const status = unwrap(await rpc.call('chain_getStatus', {}));
     const lag = unwrap(await lagOf(rpc, status));
     if (lag === null) return { nodes, isCutOff: status.current === false && status.blocksBehind === 0 };
-    const areSynced = await Promise.all(urls.map(isSynced));
+    const areSynced = await Promise.all(urls.map(url => isSynced(url, pin)));
     const current = urls.filter((_, i) => areSynced[i]);
-    if (current.length > 0) return { nodes: { ...nodes, ...nodesAt(current, nodes.consistency) }, isCutOff: false };
+    if (current.length > 0) return { nodes: { ...nodes, ...nodesAt(current, consistency, pin) }, isCutOff: false };
     if (performance.now() - began < RETRY_TIMEOUT_MS) continue;
     throw new FaultError({
       code: 'SYNCING',
@@ -68,8 +72,8 @@ async function findSynced<T extends Nodes>(nodes: T): Promise<{ readonly nodes: 
   }
 }
 
-async function isSynced(url: string): Promise<boolean> {
-  const rpc = rpcClient({ urls: [url], retryTimeoutMs: 0 });
+async function isSynced(url: string, pin: NetworkPin | undefined): Promise<boolean> {
+  const rpc = rpcClient({ urls: [url], retryTimeoutMs: 0, pin });
   const status = await rpc.call('chain_getStatus', {});
   const lag = status.ok ? await lagOf(rpc, status.value) : status;
   return lag.ok && lag.value === null;

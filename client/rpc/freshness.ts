@@ -25,6 +25,7 @@ export const createClientHeights = (isLocal: boolean): ClientHeights => ({
 
 interface Demands {
   readonly minHeight?: Height;
+  readonly mayGoBack?: boolean;
   readonly longPollMs?: number;
   readonly onAnswer?: (height: Height, url: string) => void;
   readonly onResponseLost?: () => void;
@@ -66,20 +67,20 @@ export class Freshness<T> {
     this.#client = client;
     this.#message = message;
     this.#demands = demands;
-    this.#ownHeight = client.own.height;
+    this.#ownHeight = demands.mayGoBack ? 0 : client.own.height;
     this.#shared = client.shared;
     this.#sharedHeight = client.shared.height;
   }
 
   /** Returns an answer that is current. Keeps any other, and returns a reason to ask again. */
   judge(answer: Result<T, Fault>, node: Node, reply: Reply): Result<T, Fault> {
-    const { minHeight = 0, longPollMs, onAnswer, onResponseLost } = this.#demands;
+    const { minHeight = 0, mayGoBack, longPollMs, onAnswer, onResponseLost } = this.#demands;
     const { received, answered, isReady, hasCaughtUp } = parseFinalHeight(reply.finalHeight);
     this.#enter(reply.genesisId);
     onAnswer?.(Math.min(received, answered), node.url);
     // Later blocks change neither what a long poll has waited for, nor the receipt of a transaction.
     const isPermanent = answer.ok ? longPollMs !== undefined : answer.error.code === 'DUPLICATE';
-    const seenHeight = Math.max(this.#ownHeight, this.#client.isLocal ? 0 : this.#sharedHeight);
+    const seenHeight = Math.max(this.#ownHeight, this.#client.isLocal || mayGoBack ? 0 : this.#sharedHeight);
     const isRefused =
       (isPermanent ? answered : Math.min(received, answered)) < minHeight ||
       (received < seenHeight && !isPermanent && !this.#message.staysTrue(answer, received));

@@ -23,6 +23,8 @@ export interface Node {
   readonly isPlain: boolean;
   readonly post: Post;
   readonly batchers: Readonly<Record<Lane, Batcher>>;
+  /** Whether it has named the pinned network, and no request has failed since. */
+  isIdentified: boolean;
 }
 
 export function nodeAt(address: NodeUrl, fetch?: typeof globalThis.fetch): Node {
@@ -32,6 +34,7 @@ export function nodeAt(address: NodeUrl, fetch?: typeof globalThis.fetch): Node 
     isPlain: address.isPlain === true,
     post,
     batchers: forEachLane(() => new Batcher(post)),
+    isIdentified: false,
   };
 }
 

@@ -107,7 +107,7 @@ export const isTransient = ({ code, data }: Fault): boolean =>
 
 /**
  * Whether another node may answer although this one cannot: it no longer has the data or cannot read it, is not ready,
- * or denies access.
+ * denies access, or is of another network.
  */
 export const isNodeSpecific = ({ code }: Fault): boolean =>
   code.startsWith('AUTH_') ||
@@ -120,6 +120,7 @@ export const isNodeSpecific = ({ code }: Fault): boolean =>
     'ACCESS_REFUSED',
     'TLS_NEEDED',
     'NOT_READY',
+    'OTHER_NETWORK',
   ].includes(code);
 
 /**

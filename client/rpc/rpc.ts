@@ -14,6 +14,7 @@ import { createFailover, type FailoverCall, isAnswer, retryDelayOf } from './fai
 import { createClientHeights, Freshness } from './freshness.ts';
 import type { Reply } from './http-post.ts';
 import { batchCall, type Lane, type Message, type Node, nodeAt, singleCall } from './messages.ts';
+import type { NetworkPin } from './network-pin.ts';
 import { accessFault, isNodeSpecific, isTransient, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { type AuthOptions, parseNodeUrls, tlsNeededFault } from './node-url.ts';
 import { createDeadline, pause } from './timer.ts';
@@ -38,6 +39,8 @@ export interface RpcOptions extends AuthOptions {
    * also disregards what other clients of this process have seen.
    */
   readonly consistency?: Consistency | undefined;
+  /** Keeps the client on the first network that the pin has seen. Nodes of any other give OTHER_NETWORK. */
+  readonly pin?: NetworkPin | undefined;
   /** Whether simultaneous calls may share a request; true by default. Some proxies refuse JSON-RPC batches. */
   readonly shouldBatch?: boolean;
   /** Sends the requests. By default `globalThis.fetch` does, or under Node the faster `node:http` for `http:` URLs. */
@@ -67,6 +70,8 @@ export interface CallOptions {
    * delivered. If no node gets there in time, the call returns NOT_CURRENT.
    */
   readonly minHeight?: Height;
+  /** Takes an answer although it is older than what was seen before. `minHeight` still applies. */
+  readonly mayGoBack?: boolean;
   /** Called for each answer, used or not, with the height that it covers (0 if not said) and the node's URL. */
   readonly onAnswer?: (height: Height, url: string) => void;
   /** Called each time a node may have executed the call although its answer was lost or rejected. */
@@ -126,7 +131,7 @@ const CONNECT_ERRORS = [
 
 /** Creates a client. Throws a `FaultError` with the code BAD_URL if a URL is invalid. */
 export function rpcClient(options: RpcOptions): Rpc {
-  const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true } = options;
+  const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true, pin } = options;
   const nodes = parseNodeUrls(options.urls, options.authToken).map(address => nodeAt(address, options.fetch));
   const inTurn = createTurns(shouldBatch, timeoutMs);
   const failOver = createFailover(nodes);
@@ -152,6 +157,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     const call: Call<T> = {
       ...callOptions,
       timeoutMs,
+      pin,
       message,
       endsAt,
       mayRetry,
@@ -213,16 +219,26 @@ async function send<T>(
   const limitMs = Math.ceil(Math.min(call.timeoutMs + (call.longPollMs ?? 0), leftMs));
   const deadline = createDeadline(limitMs, cancelled, call.signal);
   try {
+    // A network with the same chain id would execute a transaction before its answer is rejected.
+    const unfit = call.pin && !node.isIdentified ? await identify(node, call.pin, lane, deadline.signal) : null;
+    if (unfit !== null) return err(unfit);
     const reply = await call.message.send(node, deadline.signal, lane);
+    const foreign = call.pin?.check(url, reply.genesisId) ?? null;
+    if (foreign !== null) {
+      node.isIdentified = false;
+      return err(foreign);
+    }
     const answer = call.message.parse(url, reply.json);
     if (!answer.ok && mayHaveExecuted(answer.error)) call.onResponseLost?.();
     if (answer.ok || answer.error.code !== 'BAD_ANSWER') return acceptIfCurrent(answer, node, reply, call);
+    node.isIdentified = false;
     const refusal = accessFault(url, reply.status);
     if (refusal !== null) return err(refusal);
     // This may be a proxy's error page, and the node behind it may have executed the call.
     call.onResponseLost?.();
     return answer;
   } catch (error) {
+    node.isIdentified = false;
     // If the caller has cancelled the call, the node is not to blame.
     call.signal?.throwIfAborted();
     if (!CONNECT_ERRORS.includes(reasonOf(error))) call.onResponseLost?.();
@@ -231,6 +247,17 @@ async function send<T>(
   } finally {
     deadline.release();
   }
+}
+
+/** Returns a fault unless the node says that it is of the pinned network. */
+async function identify(node: Node, pin: NetworkPin, lane: Lane | null, signal: AbortSignal): Promise<Fault | null> {
+  const message = singleCall('chain_getStatus', {});
+  const reply = await message.send(node, signal, lane && message.lane);
+  const status = message.parse(node.url, reply.json);
+  if (!status.ok) return (status.error.code === 'BAD_ANSWER' && accessFault(node.url, reply.status)) || status.error;
+  const foreign = pin.check(node.url, status.value.genesisId);
+  node.isIdentified = foreign === null;
+  return foreign;
 }
 
 function acceptIfCurrent<T>(answer: Result<T, Fault>, node: Node, reply: Reply, call: Call<T>): Result<T, Fault> {
@@ -333,6 +360,7 @@ export const readingLocally = (rpc: Rpc): Rpc => ({
 /** A call while it is tried on one node after another. */
 interface Call<T> extends CallOptions, FailoverCall {
   readonly timeoutMs: number;
+  readonly pin: NetworkPin | undefined;
   readonly message: Message<T>;
   readonly freshness: Freshness<T>;
   /** From the latest attempt, the fault of a node that may serve the call later. */

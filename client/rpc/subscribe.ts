@@ -109,7 +109,7 @@ export async function* subscribe<T extends keyof Topics>(
     state.isServed = false;
     if (fault === null) continue;
     failedAttempts++;
-    nodeSpecificCount = isNodeSpecific(fault) ? nodeSpecificCount + 1 : 0;
+    nodeSpecificCount = isNodeSpecific(fault) && fault.code !== 'OTHER_NETWORK' ? nodeSpecificCount + 1 : 0;
     if (lastFault === null || fault.code !== 'UNREACHABLE') lastFault = fault;
     const isLast =
       nodeSpecificCount === nodes.length ||

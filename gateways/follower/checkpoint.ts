@@ -48,7 +48,7 @@ export function firstCheckpoint({ genesisId, finalHeight }: Follower, selection:
   return { version: 1, genesisId, filter: filter.conditions, from, next: { height, index, lastBlock: null } };
 }
 
-/** Throws CURSOR_DAMAGED, or OTHER_NETWORK, OTHER_FILTER or OTHER_START if it is that of another export. */
+/** Throws CURSOR_DAMAGED, EXPORT_EXISTS, or OTHER_NETWORK, OTHER_FILTER or OTHER_START if it is of another export. */
 export function parseCheckpoint(text: string, follower: Follower, selection: Selection, place: Place): Checkpoint {
   const refusal = (code: string, problem: string, hint: string): FaultError =>
     new FaultError({ code, message: `the cursor in ${place.name} ${problem}`, hint: `${hint}, or ${place.anew}` });
@@ -59,6 +59,9 @@ export function parseCheckpoint(text: string, follower: Follower, selection: Sel
   checkSameNetwork(`the cursor in ${place.name}`, genesisId, follower.genesisId, place.anew);
   if (!isDeepStrictEqual(filter, selection.filter.conditions))
     throw refusal('OTHER_FILTER', `is of an export with ${filterText(filter)}`, 'give the same filter');
+  // A job that repeats it would skip events once the cursor is lost.
+  if (selection.from === 'next')
+    throw refusal('EXPORT_EXISTS', 'exists, and --from next only creates one', 'leave out --from to continue it');
   // A service restarts with the same options, but whoever changes this one expects an effect.
   if (selection.from !== undefined && selection.from !== from)
     throw refusal('OTHER_START', `is of an export that began with --from ${from}`, 'leave out --from to continue it');

@@ -35,6 +35,8 @@ export interface FollowerOptions {
   readonly retryTimeoutMs?: number;
   /** For a reader that leaves it to the node to understand blocks. */
   readonly acceptsAnyRules?: true;
+  /** For hints: how to begin again, if the network was created again. */
+  readonly anew?: string;
   onRetry?(fault: Fault): void;
 }
 
@@ -55,6 +57,7 @@ export class Follower {
   readonly callOptions: CallOptions & { readonly signal: AbortSignal };
   readonly #rpc: Rpc;
   readonly #acceptsAnyRules: boolean;
+  readonly #anew: string;
   #finalHeight: Height = -1;
   /** The id of the newest block, once its network and rules are checked. */
   #checkedBlock: string | null = null;
@@ -77,6 +80,7 @@ export class Follower {
     this.callOptions = callOptions;
     this.#rpc = options.rpc;
     this.#acceptsAnyRules = options.acceptsAnyRules ?? false;
+    this.#anew = options.anew ?? 'begin anew';
   }
 
   /** The last final block that is known. */
@@ -95,13 +99,23 @@ export class Follower {
     return { id, header };
   }
 
+  #withHint({ code, message, data = {} }: Fault): FaultError {
+    const hint = `give nodes of the former network in --rpc; if it was created again, ${this.#anew}`;
+    return new FaultError({ code, message, hint, data });
+  }
+
+  async *#blocksFrom(height: Height, options: CallOptions): AsyncGenerator<FullBlock, void> {
+    try {
+      yield* blocksFrom(this.#rpc, height, { ...options, genesisId: this.genesisId });
+    } catch (error) {
+      throw error instanceof FaultError && error.code === 'OTHER_NETWORK' ? this.#withHint(error) : error;
+    }
+  }
+
   async #checkNetwork(options: CallOptions): Promise<void> {
     const { genesisId, rulesVersion } = unwrap(await this.#rpc.call('chain_getStatus', {}, options));
     if (genesisId !== this.genesisId)
-      throw new FaultError({
-        ...otherNetworkFault('the node that answers', this.genesisId, genesisId),
-        hint: 'give nodes of that network in --rpc',
-      });
+      throw this.#withHint(otherNetworkFault('the node that answers', this.genesisId, genesisId));
     if (!this.#acceptsAnyRules) unwrap(checkRulesKnown(rulesVersion, RULES_VERSION_MAX));
   }
 
@@ -114,7 +128,7 @@ export class Follower {
     const signal = stopped ? AbortSignal.any([this.callOptions.signal, stopped]) : this.callOptions.signal;
     const options = { ...this.callOptions, signal };
     let cursor = from;
-    for await (const block of blocksFrom(this.#rpc, from.height, { ...options, genesisId: this.genesisId })) {
+    for await (const block of this.#blocksFrom(from.height, options)) {
       const { height } = block.header;
       const isOutdated = height > this.#finalHeight || performance.now() - this.#askedAt > FINAL_HEIGHT_AGE_MS_MAX;
       if (this.follows && isOutdated) await this.refresh({ ...options, minHeight: height });

@@ -30,5 +30,9 @@ export const withEventOptions = (command: Command): Command =>
     .option('--module <names>', 'only events of these modules, such as tokens,kv', addToList)
     .option('--kind <kinds>', 'only events of these kinds, such as tokens.transferred', addToList)
     .option('--account <addresses>', 'only events that name one of these accounts', addAccounts)
-    .option('--from <place>', 'where a new export begins: HEIGHT, HEIGHT:INDEX or next (default: block 1)', parseFrom)
+    .option(
+      '--from <place>',
+      'where a new export begins: HEIGHT, HEIGHT:INDEX, or once next (default: block 1)',
+      parseFrom,
+    )
     .option('--follow', 'keep sending new events, until Ctrl-C');

@@ -13,38 +13,50 @@ import { progressReporter } from './progress.ts';
 export interface EventExport {
   readonly follower: Follower;
   readonly selection: Selection;
-  /** Call it once the cursor is known, and whenever it is stored. `events` were delivered since the last call. */
+  /** Call it once the cursor is known. Only the first call counts. */
+  begin(next: Cursor, isNew: boolean): void;
+  /** Call it whenever the cursor is stored. `events` were delivered since the last call. */
   report(next: Cursor, events: number, failure?: object): Promise<void>;
 }
 
-/** `to` names the target, without secrets. */
+/** `to` names the target, without secrets. `anew` says how to begin a new export. */
 export async function runEventExport(
   options: EventOptions,
   { rpc, output }: Context,
-  to: string,
+  { to, anew }: { readonly to: string; readonly anew: string },
   work: (run: EventExport) => Promise<void>,
 ): Promise<void> {
   const { follow = false, from } = options;
+  if (follow && from === 'next')
+    throw usageError(
+      'a service with --from next and --follow would skip events whenever its cursor is lost',
+      'run it once with --from next to create the export, and then with --follow and without --from',
+    );
   const filter = eventFilter({ modules: options.module, kinds: options.kind, accounts: options.account });
   if (!filter.ok) throw usageError(filter.error.message, filter.error.hint);
   const selection = { filter: filter.value, from };
   const onProgress = progressReporter(output, to, follow);
   const { onRetry } = keepTrying(output);
-  let progress = { from: '', height: 0, finalHeight: 0, events: 0 };
+  let progress = { from: '', isNew: false, height: 0, finalHeight: 0, events: 0 };
 
   await abortOnTerminationSignal(async signal => {
-    const follower = await Follower.open({ rpc, follow, signal, onRetry });
-    function report({ height, index }: Cursor, events: number, failure?: object): Promise<void> {
-      if (progress.from === '') output.note(`Beginning at block ${height}${index > 0 ? `, event ${index}` : ''}.`);
+    const follower = await Follower.open({ rpc, follow, signal, onRetry, anew });
+    function begin({ height, index }: Cursor, isNew: boolean): void {
+      if (progress.from !== '') return;
+      const what = isNew ? 'Beginning a new export' : 'Continuing the export';
+      output.note(`${what} at block ${height}${index > 0 ? `, event ${index}` : ''}.`);
+      progress = { ...progress, from: `${height}:${index}`, isNew };
+    }
+    function report({ height }: Cursor, events: number, failure?: object): Promise<void> {
       progress = {
-        from: progress.from || `${height}:${index}`,
+        ...progress,
         height: height - 1,
         finalHeight: follower.finalHeight,
         events: progress.events + events,
       };
       return onProgress({ ...progress, ...(failure && { failure }) });
     }
-    await work({ follower, selection, report });
+    await work({ follower, selection, begin, report });
   });
   const sent = `${progress.events} event${progress.events === 1 ? '' : 's'} sent`;
   output.answer({ to, ...progress }, () => `${printable(to)} has the events up to block ${progress.height}; ${sent}`);

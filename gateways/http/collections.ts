@@ -1,5 +1,6 @@
 /** Reads and writes the values of private collections, as the account of the gateway. */
 import * as v from 'valibot';
+import type { Nodes } from '../../cli/ledger/nodes.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
 import { err, type Fault, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
@@ -22,6 +23,7 @@ import {
   textLike,
   timeText,
 } from '../../node/rpc/schemas.ts';
+import { PRIVATE_DELETE, PRIVATE_PUT } from './kinds.ts';
 import type { Ledger } from './ledger.ts';
 import { invalidAt, Problem } from './server/problem.ts';
 import { type Answer, type Call, type Route, route } from './server/route.ts';
@@ -90,13 +92,13 @@ async function pageOf(keys: AsyncIterable<{ readonly key: string }>): Promise<Re
   return ok({ items, next: null });
 }
 
-export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet: Signatory): Route[] {
+export function collectionRoutes(ledger: Ledger, { urls, pin }: Nodes, wallet: Signatory): Route[] {
   const clients = new BoundedMap<string, CollectionClient>(CLIENTS_MAX);
   const writes = new Map<string, Promise<unknown>>();
 
   /** Collections work without a quorum of validators, so these are asked only if the node does not know the name. */
   async function withCollection<T>(name: string, use: Use<T>): Promise<Result<T, Fault>> {
-    if (!clients.has(name)) clients.set(name, collectionClient(name, wallet, { urls }));
+    if (!clients.has(name)) clients.set(name, collectionClient(name, wallet, { urls, pin }));
     const client = clients.get(name)!;
     const first = await use(client);
     if (!isUnknown(first)) return first;
@@ -152,7 +154,7 @@ export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet
       summary: 'Sets the value of a key. For scopes, its kind is `collections.put`.',
       notes: [WRITE_NOTE],
       needs: 'submit',
-      kind: 'collections.put',
+      kind: PRIVATE_PUT,
       params: { collection, key, context },
       body: v.strictObject({
         value: note('Up to 16 MiB.', base64Text),
@@ -179,7 +181,7 @@ export function collectionRoutes(ledger: Ledger, urls: readonly string[], wallet
       summary: 'Deletes the value of a key, but not its history. For scopes, its kind is `collections.delete`.',
       notes: [WRITE_NOTE],
       needs: 'submit',
-      kind: 'collections.delete',
+      kind: PRIVATE_DELETE,
       params: { collection, key, context },
       answers: written,
       errors: [...ERRORS, 'CONFLICT', 'NAME_TAKEN'],

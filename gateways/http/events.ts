@@ -1,7 +1,7 @@
 /** Final events as server-sent events, in the form, with the ids and with the filter of the exports. */
 import * as v from 'valibot';
 import type { FullBlock } from '../../client/reading/block-stream.ts';
-import { unwrap } from '../../ledger/types/errors.ts';
+import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { fault } from '../../node/errors.ts';
 import {
   addressText,
@@ -29,6 +29,7 @@ const STREAMS_MAX = 100;
 const NODE_WAIT_MS = 30_000;
 /** How often a stream in which nothing matches tells how far it has read. */
 const POSITION_INTERVAL_MS = 5_000;
+const BLOCK_WAIT_MS = 2_000;
 
 const cloudEvent = named(
   'CloudEvent',
@@ -59,6 +60,19 @@ interface Start {
   readonly id?: string;
 }
 
+/** For a block that a node which is up to date lacks. Under proof of work, another gateway can be a moment ahead. */
+async function awaitBlock({ rpc }: Ledger, height: number): Promise<void> {
+  const block = await rpc.call('chain_getBlock', { height, timeoutMs: BLOCK_WAIT_MS }, { longPollMs: BLOCK_WAIT_MS });
+  if (block.ok) return;
+  if (block.error.code !== 'NOT_FOUND') throw new FaultError(block.error);
+  throw new FaultError({
+    code: 'OTHER_HISTORY',
+    message: `Last-Event-ID is of another history or network: this one has no block ${height}`,
+    hint: 'use a gateway of that network; if it was created again or has given up blocks, begin anew without the id',
+    data: { height },
+  });
+}
+
 /** Throws now what would end the stream at once. */
 async function startOf(ledger: Ledger, lastId: string | undefined, from: number | undefined): Promise<Start> {
   const blockAt = async (height?: number): Promise<FullBlock> =>
@@ -66,12 +80,16 @@ async function startOf(ledger: Ledger, lastId: string | undefined, from: number 
   if (lastId) {
     const cursor = cursorAfterEvent(lastId);
     if (cursor === null) throw invalidParameter('Last-Event-ID', 'is no id of an event');
+    if (cursor.height > (await blockAt()).header.height) await awaitBlock(ledger, cursor.height);
     checkContinues(cursor, await blockAt(cursor.height));
     return { cursor };
   }
   const newest = await blockAt();
   if (from === undefined) return { cursor: cursorAfter(newest), id: idAfterBlock(cursorAfter(newest)) };
-  if (from <= newest.header.height) await blockAt(from);
+  const { height } = newest.header;
+  if (from > height + 1)
+    throw invalidParameter('from', `is ${from}, but the last block is ${height}`, 'give a lower height, or none');
+  if (from <= height) await blockAt(from);
   return { cursor: { height: from, index: 0, lastBlock: null } };
 }
 
@@ -84,7 +102,8 @@ async function* messages(
 ): AsyncGenerator<string> {
   yield start.id === undefined ? ':\n\n' : `id: ${start.id}\n\n`;
   try {
-    const follower = await Follower.open({ rpc: ledger.rpc, follow: true, signal, retryTimeoutMs: NODE_WAIT_MS });
+    const options = { rpc: ledger.rpc, follow: true, signal, retryTimeoutMs: NODE_WAIT_MS };
+    const follower = await Follower.open({ ...options, anew: 'restart the gateway' });
     let toldAt = performance.now();
     for await (const { events, next } of eventsFrom(follower, start.cursor, filter)) {
       if (events.length === 0 && performance.now() - toldAt < POSITION_INTERVAL_MS) continue;
@@ -98,6 +117,8 @@ async function* messages(
 }
 
 const anyOf = (text: string, example: string) => v.optional(note(text, v.array(textLike(example))));
+const listed = (given: readonly string[] = []): string[] =>
+  given.flatMap(text => text.split(',').map(each => each.trim()));
 
 export function eventRoute(ledger: Ledger): Route {
   const open = new Set<AbortSignal>();
@@ -110,20 +131,24 @@ export function eventRoute(ledger: Ledger): Route {
     notes: [
       'The `data` of each message is a `CloudEvent`. A message without `data` only tells the position in its `id`. ' +
         'A message of the type `problem` ends the stream: connect again with the last id.',
-      'Repeat a parameter to give several values. An event must match one value of each parameter.',
+      'Separate several values with commas, or repeat the parameter. An event must match one value of each parameter.',
     ],
     needs: 'read',
     params: {
       module: anyOf('Modules whose events are wanted.', 'tokens'),
       kind: anyOf('Kinds of events.', 'tokens.transferred'),
       account: anyOf('Addresses that an attribute of the event must name.', `0x${'9c'.repeat(20)}`),
-      from: v.optional(note('The first block; by default the next one.', integer('a height from 1 on', 1))),
+      from: v.optional(
+        note('The first block: at most the next one, which is the default.', integer('a height from 1 on', 1)),
+      ),
     },
     headers: { 'Last-Event-ID': 'The stream goes on after this id, whatever `from` says. It works on every gateway.' },
     answers: { 200: { description: 'A stream of these.', type: 'text/event-stream', schema: cloudEvent } },
-    errors: ['PRUNED', 'NOT_FOUND', 'OTHER_HISTORY', 'TOO_MANY_SUBSCRIPTIONS'],
+    errors: ['PRUNED', 'OTHER_HISTORY', 'TOO_MANY_SUBSCRIPTIONS'],
     async answer({ params, header, signal }) {
-      const filter = unwrap(eventFilter({ modules: params.module, kinds: params.kind, accounts: params.account }));
+      const filter = unwrap(
+        eventFilter({ modules: listed(params.module), kinds: listed(params.kind), accounts: listed(params.account) }),
+      );
       const start = await startOf(ledger, header('last-event-id'), params.from);
       for (const each of open) if (each.aborted) open.delete(each);
       if (open.size >= STREAMS_MAX)

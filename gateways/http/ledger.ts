@@ -15,8 +15,8 @@ export interface Recency {
 export const recencyParams = {
   consistency: v.optional(
     note(
-      'By default `linearizable`: the answer covers all that was final when the request arrived. `current` is faster ' +
-        'and needs no quorum, and `local` allows old state.',
+      'By default `linearizable`: the answer covers all that was final when the request arrived. `current` is faster, ' +
+        'and can miss the newest blocks. Both fail while the nodes have no quorum. `local` allows state of any age.',
       oneOf(...CONSISTENCIES),
     ),
   ),
@@ -39,8 +39,17 @@ export interface Ledger {
 
 const STATUS_AGE_MS_MAX = 1_000;
 
-export function createLedger({ rpc, consistency: chosen }: Nodes): Ledger {
-  let usual: Consistency = chosen ?? 'linearizable';
+/** What the gateway has seen for other callers must not keep this one from a node that is behind. */
+function readingOldState(rpc: Rpc, { minHeight = 0 }: Recency): Rpc {
+  const local = readingLocally(rpc);
+  return {
+    call: (method, params, options) => local.call(method, params, { minHeight, ...options, mayGoBack: true }),
+    callMany: (method, params, options) => local.callMany(method, params, { minHeight, ...options, mayGoBack: true }),
+  };
+}
+
+export function createLedger({ rpc }: Nodes): Ledger {
+  let usual: Consistency = 'linearizable';
   let latest: Promise<ChainStatus> | null = null;
   let expiresAt = 0;
 
@@ -56,7 +65,11 @@ export function createLedger({ rpc, consistency: chosen }: Nodes): Ledger {
 
   const read: Ledger['read'] = async (method, params, recency) => {
     const { consistency = usual, minHeight = 0 } = recency;
-    const answer = await rpc.call(method, { ...params, consistency }, { minHeight });
+    const answer = await rpc.call(
+      method,
+      { ...params, consistency },
+      { minHeight, mayGoBack: consistency === 'local' },
+    );
     if (answer.ok || answer.error.code !== 'NOT_LINEARIZABLE' || recency.consistency !== undefined) return answer;
     // Under proof of work, there is no quorum to ask.
     usual = 'current';
@@ -65,7 +78,7 @@ export function createLedger({ rpc, consistency: chosen }: Nodes): Ledger {
 
   async function catchUp(recency: Recency): Promise<Rpc> {
     unwrap(await read('chain_getStatus', {}, recency));
-    return recency.consistency === 'local' ? readingLocally(rpc) : rpc;
+    return recency.consistency === 'local' ? readingOldState(rpc, recency) : rpc;
   }
   return { rpc, status, read, catchUp };
 }

@@ -32,7 +32,7 @@ export function gatewayRoutes({ modules, nodes, wallet, metrics, stopped, onFaul
     ...transactionRoutes({ modules, ledger, outcomes, account: wallet.address }),
     contractRoute(ledger, wallet.address),
     eventRoute(ledger),
-    ...collectionRoutes(ledger, nodes.urls, wallet),
+    ...collectionRoutes(ledger, nodes, wallet),
     ...readRoutes(declarationsOf(modules).groups, ledger),
     ...statusRoutes({ ledger, metrics, outcomes, account: wallet.address }),
   ];

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Context } from '../../cli/context.ts';
 import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
 import { type AuthSettings, checkHost, loadAuthSettings, openAccess } from '../../cli/gateway/access.ts';
+import { pinNetwork } from '../../cli/gateway/network.ts';
 import { ignoreStdoutErrors } from '../../cli/gateway/stdout.ts';
 import { quoted } from '../../cli/output/shell.ts';
 import { createWarningLimit } from '../../cli/output/warnings.ts';
@@ -41,9 +42,15 @@ function safeSettings({ authHome, host, port }: RunOptions): AuthSettings {
 
 export async function runGateway(options: RunOptions, context: Context): Promise<void> {
   const { output } = context;
+  if (context.consistency === 'local')
+    throw usageError(
+      '--allow-stale would give old state to callers that have not asked for it',
+      'leave it out; a caller can read with consistency=local',
+    );
   const settings = safeSettings(options);
   const access = await openAccess(options.authHome, settings, output);
   const wallet = await openSignatory(context, options.wallet, { ...options, timeout: Number.POSITIVE_INFINITY });
+  const nodes = await pinNetwork(context);
   const mayWarn = createWarningLimit();
   function onFault(error: unknown): void {
     const fault = faultOf(error);
@@ -54,7 +61,7 @@ export async function runGateway(options: RunOptions, context: Context): Promise
   const metrics = createMetrics();
   const routes = gatewayRoutes({
     modules: MODULES,
-    nodes: context,
+    nodes,
     wallet,
     metrics,
     stopped: stopping.signal,

@@ -1,6 +1,7 @@
 /** What the gateway says about itself: its account, its health and its metrics. */
 import * as v from 'valibot';
 import type { Address } from '../../ledger/types/address.ts';
+import { err, type Fault, ok } from '../../ledger/types/errors.ts';
 import { addressText, named, note } from '../../node/rpc/schemas.ts';
 import type { Ledger } from './ledger.ts';
 import type { Metrics } from './server/metrics.ts';
@@ -57,11 +58,15 @@ export const statusRoutes = ({ ledger, metrics, outcomes, account }: StatusPorts
     summary: 'Tells whether the gateway reaches a node that is up to date.',
     needs: 'nothing',
     answers: healthy,
-    errors: ['NOT_READY'],
+    errors: ['NOT_READY', 'OTHER_NETWORK'],
     async answer() {
       // The fault would tell a caller without a token where the nodes are.
-      const status = await ledger.status().catch(() => null);
-      if (status !== null && status.current !== false) return { json: { ok: true } };
+      const status = await ledger.status().then(ok, (error: Fault) => err(error));
+      if (status.ok && status.value.current !== false) return { json: { ok: true } };
+      if (!status.ok && status.error.code === 'OTHER_NETWORK') {
+        const { code, hint } = status.error;
+        throw new Problem(503, { code, message: 'only nodes of another network answer', hint });
+      }
       const hint = 'check the nodes in --rpc with quorate node status';
       throw new Problem(503, { code: 'NOT_READY', message: 'no node that is up to date answers', hint });
     },

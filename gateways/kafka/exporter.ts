@@ -16,7 +16,7 @@ export const CURSOR_SUFFIX = '.cursor';
 /** Compaction keeps the last cursor for ever. It leaves out the newest segment, so that is kept small. */
 const CURSOR_CONFIGS = { 'cleanup.policy': 'compact', 'segment.bytes': String(64 * 2 ** 20) };
 const EVENT_HEADERS = { 'content-type': CLOUD_EVENT_TYPE };
-const ANEW = 'begin a new export with another --topic';
+export const ANEW = 'begin a new export with another --topic';
 
 interface Stored {
   readonly checkpoint: Checkpoint;
@@ -48,7 +48,7 @@ class Batch implements BlockBatch {
 }
 
 export function exportToKafka(eventExport: EventExport, name: string, connect: () => Promise<Cluster>): Promise<void> {
-  const { follower, selection, report } = eventExport;
+  const { follower, selection, begin, report } = eventExport;
   const cursorName = name + CURSOR_SUFFIX;
   const runId = randomUUID();
   /** This run and the one that it replaces. Any other has begun later. Null until the cursor is read. */
@@ -64,7 +64,9 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
       knownRunIds ??= [runId];
       return null;
     }
-    const checkpoint = parseCheckpoint(record.value, follower, selection, { name: cursorName, anew: ANEW });
+    // After the first reading, the cursor may be the one that this run has created.
+    const asked = knownRunIds === null ? selection : { ...selection, from: undefined };
+    const checkpoint = parseCheckpoint(record.value, follower, asked, { name: cursorName, anew: ANEW });
     if (record.headers['topic-id'] !== events?.id) throw otherTopic(name);
     knownRunIds ??= [runId, record.headers.run];
     if (!knownRunIds.includes(record.headers.run)) throw fenced(name);
@@ -92,6 +94,7 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
       throw new FaultError({ code: UNAVAILABLE, message: `a transaction in ${cursorName} has not ended`, hint: '' });
     const stored = await check(cluster, events, committed);
     const checkpoint = stored?.checkpoint ?? firstCheckpoint(follower, selection);
+    begin(checkpoint.next, stored === null);
 
     function write({ records, next }: Batch): Promise<void> {
       const value = JSON.stringify({ ...checkpoint, next });

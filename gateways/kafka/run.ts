@@ -5,7 +5,7 @@ import type { EventOptions } from '../follower/options.ts';
 import { runEventExport } from '../follower/run.ts';
 import { type AccessOptions, readAccess } from './access.ts';
 import { connect } from './client/cluster.ts';
-import { CURSOR_SUFFIX, exportToKafka } from './exporter.ts';
+import { ANEW, CURSOR_SUFFIX, exportToKafka } from './exporter.ts';
 
 export interface RunOptions extends EventOptions, AccessOptions {
   readonly topic: string;
@@ -23,7 +23,7 @@ export async function runExport(options: RunOptions, context: Context): Promise<
     );
   // Wrong options are reported without waiting for a node.
   await readAccess(options);
-  await runEventExport(options, context, topic, run =>
+  await runEventExport(options, context, { to: topic, anew: ANEW }, run =>
     // The files are read for each connection, as an export outlives its certificate.
     exportToKafka(run, topic, async () => connect(await readAccess(options), run.follower.callOptions.signal)),
   );

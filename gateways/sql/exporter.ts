@@ -33,7 +33,7 @@ export interface ExportOptions {
 export async function exportLedger(options: ExportOptions): Promise<SqlProgress> {
   const { rpc, target, genesis, tables, onProgress } = options;
   const genesisId = idOf(genesis);
-  const follower = await Follower.open({ ...options, genesisId });
+  const follower = await Follower.open({ ...options, genesisId, anew: 'export it into another database or --schema' });
   const { callOptions } = follower;
   let transactions = 0;
 

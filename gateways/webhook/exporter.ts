@@ -2,6 +2,7 @@
 import { RETRY_TIMEOUT_MS } from '../../client/rpc/rpc.ts';
 import { type Failure, retry } from '../../client/rpc/timer.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
+import { firstCheckpoint } from '../follower/checkpoint.ts';
 import { type CloudEvent, cursorAfterEvent, eventsFrom } from '../follower/events.ts';
 import type { EventExport } from '../follower/run.ts';
 import type { CursorFolder } from './cursor-folder.ts';
@@ -25,10 +26,12 @@ const receiverFailed = ({ message }: Error, event: CloudEvent): Fault => ({
 });
 
 export async function exportToWebhook(run: EventExport, { folder, send, onRetry }: WebhookPorts): Promise<void> {
-  const { follower, selection, report } = run;
+  const { follower, selection, begin, report } = run;
   const { signal } = follower.callOptions;
-  const checkpoint = folder.read(follower, selection);
+  const stored = folder.read(follower, selection);
+  const checkpoint = stored ?? firstCheckpoint(follower, selection);
   let { next } = checkpoint;
+  begin(next, stored === null);
   let unsaved = 0;
   let savedAt = 0;
   /** As with a database, an export that does not follow gives up on a receiver whose address may be wrong. */

@@ -1,8 +1,7 @@
 /** Runs the export to a webhook for the command line: checks its address, and follows its secrets. */
-import { createHash } from 'node:crypto';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { Context } from '../../cli/context.ts';
 import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
 import { keepTrying } from '../../cli/ledger/keep-trying.ts';
@@ -14,7 +13,7 @@ import { watch } from '../../node/rpc/auth/watch.ts';
 import { CLOUD_EVENT_TYPE, type CloudEvent } from '../follower/events.ts';
 import type { EventOptions } from '../follower/options.ts';
 import { runEventExport } from '../follower/run.ts';
-import { openCursorFolder } from './cursor-folder.ts';
+import { ANEW, defaultFolder, openCursorFolder } from './cursor-folder.ts';
 import { exportToWebhook } from './exporter.ts';
 import { postWebhook } from './post.ts';
 import { parseSecrets, signedHeaders } from './signature.ts';
@@ -35,6 +34,8 @@ export async function runExport(options: RunOptions, context: Context): Promise<
   const url = new URL(address.url);
   if (address.isPlain) throw new FaultError(tlsNeededFault(url.origin, 'the events'));
 
+  const state = resolve(options.state ?? defaultFolder(home, url));
+
   const ended = new AbortController();
   const keys = await followSecrets(options, output, ended.signal);
   const agent = new (url.protocol === 'https:' ? HttpsAgent : HttpAgent)({ keepAlive: true });
@@ -44,13 +45,13 @@ export async function runExport(options: RunOptions, context: Context): Promise<
     return postWebhook({ url, agent, body, signal, headers: { ...fixed, ...signedHeaders(keys(), event.id, body) } });
   }
 
-  const name = `webhook-${createHash('sha256').update(url.href).digest('hex').slice(0, 16)}`;
-  const state = resolve(options.state ?? join(home, 'exports', name));
   const folder = openCursorFolder(state);
   try {
     output.note(`The cursor is kept in ${state}.`);
     const { onRetry } = keepTrying(output);
-    await runEventExport(options, context, url.origin, run => exportToWebhook(run, { folder, send, onRetry }));
+    await runEventExport(options, context, { to: url.origin, anew: ANEW }, run =>
+      exportToWebhook(run, { folder, send, onRetry }),
+    );
   } finally {
     ended.abort();
     agent.destroy();

@@ -79,6 +79,10 @@ const STATUSES: Readonly<Record<string, number>> = {
 const isAboutCredentials = ({ code }: Fault): boolean =>
   /^(AUTH_|SIGN_IN_NEEDED$|TLS_NEEDED$|HOST_REFUSED$)/.test(code);
 
+/** That of the library names options which a caller does not have. */
+const NOT_CURRENT_HINT =
+  'try again, or use another gateway; a read with consistency=local and no minHeight takes old state';
+
 export function problemOf(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (!(error instanceof FaultError))
@@ -93,7 +97,8 @@ export function problemOf(error: unknown): Problem {
   const isUnavailable = error.code.startsWith('VAULT_') || (isUnanswered(error) && error.code !== 'ACCESS_REFUSED');
   // 422 is kept for outcomes.
   const status = STATUSES[error.code] ?? (isUnavailable && declared !== 429 ? 503 : declared === 422 ? 400 : declared);
-  return new Problem(status, error);
+  const { code, message, hint, data } = error;
+  return new Problem(status, { code, message, hint: code === 'NOT_CURRENT' ? NOT_CURRENT_HINT : hint, data });
 }
 
 export function problemJson({ status, code, message, hint, data, details }: Problem): object {

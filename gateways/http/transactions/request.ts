@@ -18,14 +18,12 @@ import { payloadSchema } from '../../../node/rpc/openrpc/payloads.ts';
 import { exampleOf } from '../../../node/rpc/openrpc/structure.ts';
 import { addressText, named, note, showing } from '../../../node/rpc/schemas.ts';
 import { type ContractCall, contractCall, invocationOf } from '../contracts.ts';
+import { CALL_BY_NAME } from '../kinds.ts';
 import type { Ledger } from '../ledger.ts';
 import { checked } from '../server/input.ts';
 import { invalidAt, Problem, refusal } from '../server/problem.ts';
 import type { Intent } from './outcomes.ts';
 import { encodePayload } from './payload.ts';
-
-/** Not an operation of the ledger: the gateway makes an `evm.call` or `evm.callWithValue` of it. */
-const CALL_BY_NAME = 'evm.callByName';
 
 /** The idempotency key takes one operation. */
 const listOf = <S extends v.GenericSchema>(operation: S) =>

@@ -41,7 +41,10 @@ const outcomeObject = named(
       '`pending`: the key has no outcome yet. Send the same request again until it has.',
       oneOf('succeeded', 'pending'),
     ),
-    receipt: note('null while it is pending, and if the nodes can no longer find it.', nullable(finalReceiptObject)),
+    receipt: note(
+      'null while it is pending, if the nodes can no longer find it, and from `getOutcome` without the scope `read`.',
+      nullable(finalReceiptObject),
+    ),
   }),
 );
 
@@ -81,12 +84,20 @@ async function refusalOf({ rpc }: Ledger, { receipt, transaction }: Outcome, cou
   return new Problem(422, { code, message, hint }, { final: true, pointer, receipt });
 }
 
-function nameTaken(key: string, { receipt }: Outcome): Problem {
+/** The key may be that of another caller. */
+function withoutDetails(error: unknown): never {
+  if (!(error instanceof Problem) || error.details.receipt === undefined) throw error;
+  const { status, code, hint, details } = error;
+  const message = 'the ledger has refused it; send the same request again for the details';
+  throw new Problem(status, { code, message, hint }, { final: details.final ?? false });
+}
+
+function nameTaken(key: string, { receipt }: Outcome, mayRead: boolean): Problem {
   const fault = {
     code: 'NAME_TAKEN',
     message: `the key ${key} was used for other operations`,
     hint: 'use another key to do this as well',
-    data: { transaction: receipt?.transaction ?? null },
+    data: { transaction: (mayRead && receipt?.transaction) || null },
   };
   return new Problem(409, fault, { final: true });
 }
@@ -97,6 +108,13 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
   async function answerOf(key: string, outcome: Outcome, count?: number): Promise<Answer> {
     if (outcome.succeeded) return { json: { key, status: 'succeeded', receipt: outcome.receipt } };
     throw await refusalOf(ledger, outcome, count);
+  }
+
+  async function lookUp(key: string, transaction: string | undefined, mayRead: boolean): Promise<Answer> {
+    const found = await outcomes.find(key, transaction);
+    const outcome = found && (await withTimeout(found.outcome, WAIT_MS));
+    if (outcome === null) return pending(key, transaction);
+    return answerOf(key, outcome.succeeded && !mayRead ? { ...outcome, receipt: null } : outcome);
   }
 
   return [
@@ -132,7 +150,7 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
         const first =
           (await withTimeout(attempt.outcome, timeoutMs)) ?? (await Promise.race([attempt.outcome, attempt.sent]));
         if (typeof first === 'string') return pending(key, first);
-        if (!equalBytes(first.hash, intent.hash)) throw nameTaken(key, first);
+        if (!equalBytes(first.hash, intent.hash)) throw nameTaken(key, first, scopes.includes('read'));
         return answerOf(key, first, body.operations.length);
       },
     }),
@@ -145,6 +163,7 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
       notes: [
         'A key without an outcome is `pending`, also if it was never sent: no gateway can rule out that another one ' +
           'has an attempt under way. If it stays so, send the request again.',
+        'Without the scope `read`, the answer has no receipt. Sending the same request again returns that.',
         REFUSED_NOTE,
       ],
       needs: 'token',
@@ -154,10 +173,10 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
       },
       answers: ANSWERS,
       errors: ['REFUSED_FOR_NOW'],
-      async answer({ params: { key, transaction } }) {
-        const found = await outcomes.find(key, transaction);
-        const outcome = found && (await withTimeout(found.outcome, WAIT_MS));
-        return outcome === null ? pending(key, transaction) : answerOf(key, outcome);
+      answer({ params: { key, transaction }, scopes }) {
+        const mayRead = scopes.includes('read');
+        const answer = lookUp(key, transaction, mayRead);
+        return mayRead ? answer : answer.catch(withoutDetails);
       },
     }),
   ];

@@ -24,7 +24,7 @@ export type WithNode = <T>(use: (node: ReplicaNode) => Promise<Result<T, Fault>>
 
 /** A proof of access is renewed long before it ends, so that it lasts through any call. */
 const RENEW_MS = 60_000;
-const TRY_NEXT: readonly string[] = ['UNREACHABLE', 'NOT_A_REPLICA', 'BUSY', 'RATE_LIMITED'];
+const TRY_NEXT: readonly string[] = ['UNREACHABLE', 'NOT_A_REPLICA', 'BUSY', 'RATE_LIMITED', 'OTHER_NETWORK'];
 
 export const badAnswer = (what: string): Fault => ({
   code: 'BAD_ANSWER',

@@ -90,7 +90,8 @@ export async function tryOut(
   throw new FaultError({
     code: 'REVERTED',
     message: `the contract reverts with ${revertText(abi, output)}`,
-    hint: output === '0x' ? 'check that it has that function; nothing was sent' : 'nothing was sent',
+    hint:
+      output === '0x' ? 'check the function, and that no index is out of range; nothing was sent' : 'nothing was sent',
     data: { output },
   });
 }

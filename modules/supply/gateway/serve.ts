@@ -8,7 +8,7 @@ import {
   selectSynced,
   terminationSignal,
 } from '../../../cli/module.ts';
-import { type Access, ignoreStdoutErrors } from '../../../cli/module-server.ts';
+import { type Access, ignoreStdoutErrors, pinNetwork } from '../../../cli/module-server.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { captureDocuments } from '../capture/capture.ts';
@@ -45,14 +45,15 @@ interface Settings {
   readonly allowedHosts: AllowedHosts;
 }
 
-export async function serve(settings: Settings, context: Context): Promise<void> {
+export async function serve(settings: Settings, given: Context): Promise<void> {
+  const context = await pinNetwork(given);
   const { walletName, wallet, port, access, conceal, contexts, onConflict, allowedHosts } = settings;
   const { home, output } = context;
   const folder = join(home, 'gateway', walletName);
   const unlock = await lockFolder(folder);
   const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
   ignoreStdoutErrors();
-  const repository = new Repository(context.urls);
+  const repository = new Repository(context.urls, context.pin);
   const store = openStore(folder);
   const jobs = new CaptureJobs({
     documents: openAcceptedDocuments(folder),
@@ -62,7 +63,7 @@ export async function serve(settings: Settings, context: Context): Promise<void>
       const { rpc, urls } = await selectSynced(context);
       if (onConflict === 'flag') await checkCanFlag(rpc);
       const ports = {
-        nodes: roundRobinClients(urls),
+        nodes: roundRobinClients(urls, context.pin),
         chainInfo: await chainInfoFromNode(rpc),
         wallet,
         onConflict,

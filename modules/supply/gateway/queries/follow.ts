@@ -2,7 +2,7 @@
 import { checkSameBlock, Follower } from '../../../../cli/module-server.ts';
 import { RETRY_TIMEOUT_MS, type Rpc } from '../../../../client/rpc/rpc.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
-import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
+import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../../../ledger/types/ids.ts';
 import type { JsonObject } from '../../../../ledger/types/json.ts';
 import type { EventsPage, Repository } from './repository.ts';
@@ -55,7 +55,7 @@ export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSig
   let compared: { readonly key: string; readonly done: Promise<void> } | null = null;
   let waiting: Promise<void> | null = null;
 
-  /** The gateway starts while nodes are down, and goes on with a network that was created again. */
+  /** The gateway starts while nodes are down. */
   function open(): Promise<Follower> {
     const options = { rpc, follow: true, signal: stopped, retryTimeoutMs: RETRY_TIMEOUT_MS };
     opened ??= Follower.open({ ...options, acceptsAnyRules: true }).catch(error => {
@@ -67,16 +67,11 @@ export function followLedger(rpc: Rpc, repository: Repository, stopped: AbortSig
 
   async function newest(): Promise<Newest> {
     const follower = await open();
-    try {
-      const { id, header } = await follower.refresh();
-      const { height, time } = header;
-      repository.require(height);
-      known = { genesisId: follower.genesisId, block: { height, id }, horizon: Date.parse(time) + 1 };
-      return known;
-    } catch (error) {
-      if (error instanceof FaultError && error.code === 'OTHER_NETWORK') [opened, known] = [null, null];
-      throw error;
-    }
+    const { id, header } = await follower.refresh();
+    const { height, time } = header;
+    repository.require(height);
+    known = { genesisId: follower.genesisId, block: { height, id }, horizon: Date.parse(time) + 1 };
+    return known;
   }
 
   async function blockAt(height: Height, timeoutMs: number): Promise<{ readonly id: string } | 'NOT_FOUND' | 'PRUNED'> {

@@ -2,6 +2,7 @@
 import { createFailover } from '../../../../client/rpc/failover.ts';
 import { parseFinalHeight } from '../../../../client/rpc/final-height.ts';
 import { FINAL_HEIGHT_HEADER, GENESIS_HEADER, postTo, readText } from '../../../../client/rpc/http-post.ts';
+import type { NetworkPin } from '../../../../client/rpc/network-pin.ts';
 import { type NodeUrl, parseNodeUrls } from '../../../../client/rpc/node-url.ts';
 import { SeenHeight, seenOf } from '../../../../client/rpc/seen-height.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
@@ -83,10 +84,12 @@ function replyOf({ status, headers }: Response, text: string): Reply {
 /** Paths are those below `/epcis/`. Reading throws the refusal of a node, or 503 if none answers. */
 export class Repository {
   readonly #failOver: ReturnType<typeof createFailover<NodeUrl>>;
+  readonly #pin: NetworkPin | undefined;
   #heightMin = 0;
   #seen = new SeenHeight();
 
-  constructor(urls: readonly string[]) {
+  constructor(urls: readonly string[], pin?: NetworkPin) {
+    this.#pin = pin;
     this.#failOver = createFailover(parseNodeUrls(urls));
   }
 
@@ -137,6 +140,8 @@ export class Repository {
     });
     const { headers } = response;
     const text = await readText(response);
+    const foreign = this.#pin?.check(node.url, headers.get(GENESIS_HEADER));
+    if (foreign) return miss(foreign.code, `is of another network (${foreign.code})`);
     const { received, answered, isReady } = parseFinalHeight(headers.get(FINAL_HEIGHT_HEADER));
     if (received < needed) return BEHIND;
     if (headers.has(GENESIS_HEADER)) this.#seen = seenOf(headers.get(GENESIS_HEADER));

@@ -164,16 +164,24 @@ it('serves nobody without a token, and a limited token only its kinds', async ()
     data: { scope: 'submit:evm.callByName' },
   });
   expect((await send('limited', { operations: [put, ...payment(payee, '1').operations] }, limited)).status).toBe(200);
+  const outcomeOf = async (key: string) => (await call(`/v1/outcome?key=${key}`, limited)).json;
+  expect(await outcomeOf('invoice-1')).toEqual({ key: 'invoice-1', status: 'succeeded', receipt: null });
+  const refused = await outcomeOf('too-much');
+  expect(refused).toMatchObject({ status: 422, code: 'INSUFFICIENT_BALANCE', final: true });
+  expect(JSON.stringify(refused)).not.toMatch(/receipt|tokens\.transfer|QRT/);
+  expect((await send('invoice-1', payment(payee, '1250'), limited)).json.receipt.succeeded).toBe(true);
   expect((await call('/v1/read/token_list', limited)).status).toBe(403);
   expect((await send('reader', payment(payee, '1'), { token: await tokenFor(plan.authHome, 'read') })).status).toBe(
     403,
   );
+  expect((await runCommand([...issue, 'submit:tokens.tranfer'])).stdout).toContain('mean submit:tokens.transfer');
   expect(await expectRefusal([...issue, 'submit,submit:kv.put'], 2)).toBe('USAGE');
 });
 
-it('does not start without tokens, nor beyond loopback without TLS', async () => {
+it('does not start without tokens, with --allow-stale, or beyond loopback without TLS', async () => {
   const start = ['gateway', 'http', '--wallet', 'org0', '--home', network.directory, '--auth-home'];
   expect(await expectRefusal([...start, network.homes[0]!], 2)).toBe('USAGE');
+  expect((await runCommand([...start, plan.authHome, '--allow-stale'])).stderr).toMatch(/USAGE: --allow-stale/);
   expect(await expectRefusal([...start, plan.authHome, '--host', '0.0.0.0'])).toBe('TLS_NEEDED');
 });
 
@@ -237,7 +245,9 @@ it('streams events, goes on after an id on another gateway, and ends with the to
   const own = await tokenFor(plan.authHome, 'read');
   async function* messages(at: GatewayProcess, id = '') {
     const headers = { authorization: `Bearer ${own}`, 'last-event-id': id };
-    const response = await fetch(`${at.url}/v1/events?kind=tokens.transferred&account=${payee}`, { headers });
+    const response = await fetch(`${at.url}/v1/events?module=tokens,kv&kind=tokens.transferred&account=${payee}`, {
+      headers,
+    });
     let rest = '';
     for await (const part of response.body!.pipeThrough(new TextDecoderStream())) {
       const whole = (rest + part).split('\n\n');
@@ -261,10 +271,12 @@ it('streams events, goes on after an id on another gateway, and ends with the to
   const resumed = [messages(second, position), messages(second, one.id)];
   expect(await Promise.all(resumed.map(next))).toEqual([one, other]);
   await Promise.all(resumed.map(stream => stream.return()));
-  const foreign = { authorization: `Bearer ${own}`, 'last-event-id': `1:0:${'0'.repeat(64)}` };
-  expect(await (await fetch(`${first.url}/v1/events`, { headers: foreign })).json()).toMatchObject({
-    code: 'OTHER_HISTORY',
-  });
+  for (const height of [1, 99_999]) {
+    const headers = { authorization: `Bearer ${own}`, 'last-event-id': `${height}:0:${'0'.repeat(64)}` };
+    const answer = await fetch(`${first.url}/v1/events`, { headers });
+    expect(await answer.json()).toMatchObject({ status: 409, code: 'OTHER_HISTORY' });
+  }
+  expect((await call('/v1/events?from=99999')).json).toMatchObject({ status: 400, parameter: 'from' });
   expect((await call('/v1/events?kind=tokens.transfer')).json).toMatchObject({ status: 400, parameter: 'kind' });
   await runCommand(['auth', 'revoke', own, '--home', plan.authHome]);
   await expect(next(live)).rejects.toThrow('terminated');

@@ -102,6 +102,13 @@ it('keeps the order in a topic with several partitions, and advances while nothi
   expect(await committedEvents(kafka, 'kv')).toEqual([second, ...rest]);
 });
 
+it('takes --from next only to create an export', async () => {
+  expect((await run('next', '--from', 'next')).json()).toMatchObject({ isNew: true, events: 0 });
+  await pay();
+  expect((await refusalOf('next', '--from', 'next')).code).toBe('EXPORT_EXISTS');
+  expect((await run('next')).json()).toMatchObject({ isNew: false, events: 1 });
+});
+
 it('takes no cursor and no event of a transaction that was aborted or left open', async () => {
   (await run('open')).json();
   const producer = predecessorFor('open');

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
@@ -78,12 +78,34 @@ it('filters, begins where it is told, and refuses the cursor of another export',
   expect(receiver.events).toHaveLength(rest.length + 1);
 });
 
+it('takes --from next only to create an export, and skips nothing when the query changes', async () => {
+  const receiver = await startReceiver();
+  const [former, rotated] = ['old', 'new'].map(code => ({ ...receiver, url: `${receiver.url}?code=${code}` }));
+  expect((await refusalOf(former!, '--from', 'next', '--follow')).code).toBe('USAGE');
+  expect((await run(former!, '--from', 'next')).json()).toMatchObject({ isNew: true, events: 0 });
+  const { transaction } = await pay();
+  expect((await refusalOf(former!, '--from', 'next')).code).toBe('EXPORT_EXISTS');
+  const { code, hint, data } = await refusalOf(rotated!, '--from', 'next');
+  const [folder] = data.folders;
+  expect([code, hint]).toEqual(['OTHER_QUERY', expect.stringContaining(`--state ${folder}`)]);
+  expect((await refusalOf(receiver)).code).toBe('OTHER_QUERY');
+
+  symlinkSync('/dev/full', join(folder, 'cursor.json.new'));
+  expect(await refusalOf(former!)).toMatchObject({
+    code: 'CURSOR_NOT_SAVED',
+    message: expect.stringContaining(`${join(folder, 'cursor.json')} cannot be written: no space left`),
+  });
+  expect((await run(rotated!, '--state', folder)).json()).toMatchObject({ isNew: false, events: 1 });
+  expect(receiver.events.map(({ subject }) => subject)).toEqual([transaction]);
+});
+
 it('waits as the receiver asks, follows no redirect, reports that, and takes a new secret while it runs', async () => {
   const receiver = await startReceiver();
   const file = join(home, 'secret');
   writeFileSync(file, `\ufeff${receiver.secret}\r\n`);
   receiver.refuse = response => response.writeHead(307, { location: '/elsewhere', 'retry-after': '1' }).end();
-  const exporter = startExporter([...command(receiver), '--secret-file', file, '--from', 'next']);
+  (await run(receiver, '--from', 'next')).json();
+  const exporter = startExporter([...command(receiver), '--secret-file', file]);
   await exporter.reach(0);
   const { height } = await pay();
   await eventually('the failure is reported', () => 'failure' in exporter.last && exporter.stderr !== '');

@@ -1,0 +1,97 @@
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { publicKeyOf } from '#crypto';
+import { nodesAt } from '../../../../cli/ledger/nodes.ts';
+import { nodeHomes } from '../../../../cli/network/directory.ts';
+import { plannedAddress } from '../../../../cli/network/plan.ts';
+import { stopNode } from '../../../../cli/network/process.ts';
+import { networkUp } from '../../../../cli/network/up.ts';
+import { NetworkPin } from '../../../../client/rpc/network-pin.ts';
+import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import { Follower } from '../../../../gateways/follower/follower.ts';
+import { createLedger } from '../../../../gateways/http/ledger.ts';
+import { unwrap } from '../../../../ledger/types/errors.ts';
+import { Repository } from '../../../../modules/supply/gateway/queries/repository.ts';
+import { createFundedNetwork, newKey } from '../../../support/funded-network.ts';
+import { temporaryDirectory } from '../../../support/temporary-directory.ts';
+import { eventually } from '../../../support/wait-until.ts';
+import { startStubServer } from '../../../unit/client/stub-server.ts';
+import { callGateway, payment, planFor, startGateway, tokenFor } from './gateway.ts';
+
+const home = temporaryDirectory();
+
+it('keeps to its first network, although another one has the same chain id and funds the wallet', async () => {
+  const key = newKey();
+  const account = { keys: [publicKeyOf(key)], roles: ['submit' as const] };
+  async function create(name: string) {
+    const directory = join(home, name);
+    const plan = { chainId: 'twin', validators: 1, senders: 1, baseUnits: 100n, moreAccounts: [[account]] };
+    const { senders } = await createFundedNetwork(directory, { ...plan, engine: 'pbft' });
+    const node = nodeHomes(directory)[0]!;
+    onTestFinished(async () => void (await stopNode(node.home)));
+    return { directory, payee: senders[0]!.address, ...node };
+  }
+  const [a, b] = [await create('a'), await create('b')];
+  await networkUp(a.directory);
+  const plan = await planFor(home, key, [a.rpcUrl, b.rpcUrl]);
+  const gateway = await startGateway(plan);
+  onTestFinished(async () => void (await gateway.kill()));
+  const token = await tokenFor(plan.authHome, 'read', 'submit');
+  const call = (path: string, options = {}) => callGateway(gateway.url + path, token, options);
+  const pay = () => call('/v1/transactions?timeoutMs=60000', { key: 'invoice-1', body: payment(a.payee, '7') });
+  expect((await pay()).status).toBe(200);
+
+  await networkUp(b.directory);
+  await expect(startGateway(plan)).rejects.toThrow(/OTHER_NETWORK.*different geneses/);
+  const pin = new NetworkPin('');
+  const epcis = new Repository(plan.urls, pin);
+  await epcis.get('events', new URLSearchParams());
+  await stopNode(a.home);
+
+  const paths = ['/v1/outcome?key=invoice-1', '/v1/read/token_list?consistency=local', '/v1/collections/prices/keys'];
+  for (const { json } of [await pay(), ...(await Promise.all(paths.map(path => call(path))))])
+    expect(json).toMatchObject({ status: 503, code: 'OTHER_NETWORK', final: false });
+  await eventually('it is not ready', async () => (await call('/health/ready')).json.code === 'OTHER_NETWORK');
+  await expect(epcis.get('events', new URLSearchParams())).rejects.toThrow('OTHER_NETWORK');
+  const untouched = await rpcClient({ urls: [b.rpcUrl] }).call('account_get', { address: plannedAddress(account) });
+  expect(unwrap(untouched).balances[0]!.amount).toBe('100');
+});
+
+it('sends no transaction to a node of another network', async () => {
+  const node = await startStubServer(() => ({ result: {} }));
+  onTestFinished(() => node.close());
+  const pin = new NetworkPin('');
+  pin.check('', 'ab'.repeat(32));
+  const answer = await rpcClient({ urls: [node.url], pin }).call('tx_submit', { tx: 'AA==' });
+  expect(answer).toMatchObject({ error: { code: 'OTHER_NETWORK' } });
+  expect(node.calls.map(({ method }) => method)).toEqual(['chain_getStatus']);
+});
+
+it('reads locally from a node that is behind what the gateway has seen', async () => {
+  const node = await startStubServer(() => ({ result: {} }));
+  onTestFinished(() => node.close());
+  const ledger = createLedger({ ...nodesAt([node.url]), rpc: rpcClient({ urls: [node.url], retryTimeoutMs: 0 }) });
+  const read = (recency: object) => ledger.read('account_get', { address: 'qr1' }, recency);
+  node.finalHeight = '9 9';
+  unwrap(await read({}));
+  node.finalHeight = '3 3';
+  expect((await read({ consistency: 'local' })).ok).toBe(true);
+  expect((await (await ledger.catchUp({ consistency: 'local' })).call('account_get', { address: 'qr1' })).ok).toBe(
+    true,
+  );
+  expect(await read({ consistency: 'local', minHeight: 4 })).toMatchObject({ error: { code: 'NOT_CURRENT' } });
+});
+
+it('tells a reader how to begin anew when the network was created again under it', async () => {
+  let genesisId = 'aa'.repeat(32);
+  const block = { id: 'cc'.repeat(32), header: { height: 1 } };
+  const node = await startStubServer(method => ({ result: method === 'chain_getStatus' ? { genesisId } : block }));
+  onTestFinished(() => node.close());
+  const options = { rpc: rpcClient({ urls: [node.url] }), follow: true, signal: new AbortController().signal };
+  const follower = await Follower.open({ ...options, acceptsAnyRules: true, anew: 'give another --state' });
+  genesisId = 'bb'.repeat(32);
+  await expect(follower.blocks({ height: 2, index: 0, lastBlock: null }).next()).rejects.toMatchObject({
+    code: 'OTHER_NETWORK',
+    hint: expect.stringMatching(/give another --state$/),
+  });
+});
