@@ -72,7 +72,7 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
   [
     'not ready: a validator whose signer does not sign',
     { signerFault: 'connect ECONNREFUSED', voting: false },
-    /^NO_SIGNER .* does not sign: connect ECONNREFUSED; start .*, and stop every other node that uses it: .* by itself$/,
+    /^NO_SIGNER .* does not sign: connect ECONNREFUSED; this node continues by itself once the signer .* serves no other node$/,
   ],
   ['not ready: a node whose disk hangs', { writeWaitMs: 5_000 }, /^DISK_STALLED .* check the disk .* by itself/],
   ['names the missing quorum first for a validator that does not vote', { voting: false, peers: [b] }, /of power 2/],
