@@ -11,10 +11,9 @@ export interface EventOptions {
   readonly follow?: true;
 }
 
-const addToList = (text: string, before: readonly string[] = []): readonly string[] => [
-  ...before,
-  ...text.split(',').map(each => each.trim()),
-];
+export const splitList = (text: string): readonly string[] => text.split(',').map(each => each.trim());
+
+const addToList = (text: string, before: readonly string[] = []): readonly string[] => [...before, ...splitList(text)];
 
 const addAccounts = (text: string, before?: readonly string[]): readonly string[] =>
   addToList(text, before).map(each => normalizeAddress(each) ?? each);

@@ -19,6 +19,7 @@ import {
 import { cursorAfterEvent, eventsFrom, idAfterBlock } from '../follower/events.ts';
 import { type EventFilter, eventFilter } from '../follower/filter.ts';
 import { type Cursor, checkContinues, cursorAfter, Follower } from '../follower/follower.ts';
+import { splitList } from '../follower/options.ts';
 import type { Ledger } from './ledger.ts';
 import { invalidParameter, problemJson, problemOf, refusal } from './server/problem.ts';
 import { type Route, route } from './server/route.ts';
@@ -117,8 +118,7 @@ async function* messages(
 }
 
 const anyOf = (text: string, example: string) => v.optional(note(text, v.array(textLike(example))));
-const listed = (given: readonly string[] = []): string[] =>
-  given.flatMap(text => text.split(',').map(each => each.trim()));
+const listed = (given: readonly string[] = []): string[] => given.flatMap(splitList);
 
 export function eventRoute(ledger: Ledger): Route {
   const open = new Set<AbortSignal>();

@@ -97,11 +97,10 @@ async function deployment(context: Context, file: string, given: string[], optio
   return { abi, to: null, data, value: options.value ?? 0n, accounts };
 }
 
-/** A node that lacks the method follows rules under which no vote changes the gas. */
 async function transactionGas({ rpc }: Context): Promise<Hex> {
   const { parameters } = unwrap(await rpc.call('validator_getParameters', {}));
   const { value } = parameters.find(({ name }) => name === 'contracts.gasMax')!;
-  return `0x${value!.toString(16)}`;
+  return `0x${value.toString(16)}`;
 }
 
 async function sendInvocation(
