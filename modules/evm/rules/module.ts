@@ -1,12 +1,12 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import { aliases } from '../../../ledger/system/members/alias.ts';
+import { supplyIndexed } from '../../supply/rules/queries/recall-verdict.ts';
 import { allow, revoke } from './allow.ts';
 import { openBlock } from './block.ts';
 import { call, callWithValue } from './call.ts';
 import { blockHashes, summaries } from './headers.ts';
 import { indexSupply } from './index-supply.ts';
 import { link, linkHeights } from './link.ts';
-import { supplyIndexed } from './native/recalls.ts';
 import { allowances } from './native/token.ts';
 import { codes, evmAccounts, senders, slots, tokenAddresses, tokensByAddress } from './state.ts';
 import { transact } from './transact.ts';

@@ -1,6 +1,7 @@
 /** As much of Solidity's ABI as the native contracts need. */
 import type { Context } from '../../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, EMPTY, fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
+import { Unanswered } from '../../../supply/rules/queries/answers.ts';
 import type { Reader } from '../../../supply/rules/queries/reader.ts';
 import { bytesOf, hexOf } from '../addresses.ts';
 import type { Hex, Log, NativeCall, NativeResult } from '../port.ts';
@@ -89,7 +90,7 @@ export function dispatch(functions: Functions, { data }: NativeCall): NativeResu
     const result = functions[hexOf(data.subarray(0, 4))]?.(argumentsIn(data.subarray(4)));
     if (result) return result;
   } catch (error) {
-    if (error instanceof Reverted) return revert(error.message);
+    if (error instanceof Reverted || error instanceof Unanswered) return revert(error.message);
     if (!(error instanceof BadArgument)) throw error;
   }
   return { isReverted: true, output: EMPTY, logs: [] };

@@ -1,4 +1,4 @@
-/** Answers `isRecalled` with the search of `supply_getRecalls`, so that contracts and people are told the same. */
+/** Answers `isRecalled` with the search of `supply_getRecalls`, so that rules and people are told the same. */
 
 import { entry } from '../../../../ledger/module/entry.ts';
 import { KEYS_LISTED } from '../../../../ledger/rules-version.ts';
@@ -7,21 +7,17 @@ import { genesisRules } from '../../../../ledger/system/validators/rules.ts';
 import { compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
-import { hadAmounts, readList } from '../../../supply/rules/key-lists.ts';
-import type { Reader, Row } from '../../../supply/rules/queries/reader.ts';
-import type { RecallCandidates } from '../../../supply/rules/queries/recall-candidates.ts';
-import {
-  type Concern,
-  type ConfirmedOnly,
-  type FoundRecall,
-  findings,
-  UNDECIDED,
-} from '../../../supply/rules/queries/recall-lookup.ts';
-import { isEveryItemRecalled } from '../../../supply/rules/queries/recalled-lot.ts';
-import type { Weigh } from '../port.ts';
-import { Reverted } from './abi.ts';
+import { hadAmounts, readList } from '../key-lists.ts';
+import { Unanswered } from './answers.ts';
+import type { Reader, Row } from './reader.ts';
+import type { RecallCandidates } from './recall-candidates.ts';
+import { type Concern, type ConfirmedOnly, type FoundRecall, findings, UNDECIDED } from './recall-lookup.ts';
+import { isEveryItemRecalled } from './recalled-lot.ts';
 
-/** With their weight, about half of what a run may do. */
+/** Charges work before it is done, and throws if that is too much. */
+export type Charge = (weight: number) => void;
+
+/** With their weight, about half of what a run of a contract may do. */
 const STEPS_MAX = 4_000;
 const STEP_WEIGHT = 10;
 const READ_WEIGHT = 4;
@@ -30,6 +26,7 @@ const LISTED_KEY_WEIGHT = 1;
 /** The shortcuts of a node need indexes that rules lack. */
 const NO_SHORTCUTS: RecallCandidates = { unconcerned: new Map(), isUnreached: () => false, itemsByLot: new Map() };
 
+/** `evm.indexSupply` writes it. */
 export const supplyIndexed = entry(bool, () => 'evm/supplyIndexed');
 
 /** Whether the lists also have what was recorded before they were kept. */
@@ -44,11 +41,11 @@ function listOf(prefix: string): readonly [name: string, start: string] {
   if (kind !== undefined) return [`recalledOf/${kind}`, 'supply/recalled/'];
   const [, container] = /^movedTo\/inside\/([^/]+)\/$/.exec(prefix) ?? [];
   if (container !== undefined) return [`movedInto/${container}`, prefix];
-  throw new Reverted('RECALL_UNCERTAIN');
+  throw new Unanswered('RECALL_UNCERTAIN');
 }
 
-/** Lists the state as a node's index does, or throws {@link Reverted}. */
-export function readerOfLists(state: StateReader, weigh: Weigh): Reader {
+/** Lists the state as a node's index does, or throws {@link Unanswered}. */
+function readerOfLists(state: StateReader, weigh: Charge): Reader {
   const loaded = new Map<string, readonly string[]>();
 
   function get(key: string) {
@@ -62,7 +59,7 @@ export function readerOfLists(state: StateReader, weigh: Weigh): Reader {
     const [name, start] = listOf(prefix);
     if (!loaded.has(name)) {
       const rests = readList({ get }, name);
-      if (rests === null) throw new Reverted('TOO_MUCH_HISTORY');
+      if (rests === null) throw new Unanswered('TOO_MUCH_HISTORY');
       weigh(LISTED_KEY_WEIGHT * rests.size);
       loaded.set(name, Array.from(rests, rest => start + rest).sort(compareText));
     }
@@ -103,11 +100,11 @@ export function readerOfLists(state: StateReader, weigh: Weigh): Reader {
   };
 }
 
-/** Counts only the recalls of `member`, unless that is null. Throws {@link Reverted} if it cannot tell. */
-export function isRecalled(reader: Reader, weigh: Weigh, uri: string, member: string | null): boolean {
+/** Counts only the recalls of `member`, unless that is null. Throws {@link Unanswered} if it cannot tell. */
+export function searchRecalls(reader: Reader, weigh: Charge, uri: string, member: string | null): boolean {
   let steps = 0;
   function step(): void {
-    if (++steps > STEPS_MAX) throw new Reverted('TOO_MUCH_HISTORY');
+    if (++steps > STEPS_MAX) throw new Unanswered('TOO_MUCH_HISTORY');
     weigh(STEP_WEIGHT);
   }
   const counts = ({ members }: FoundRecall): boolean => members.some(each => member === null || each === member);
@@ -132,6 +129,13 @@ export function isRecalled(reader: Reader, weigh: Weigh, uri: string, member: st
   }
   if (isUncertain && isWholeLot()) return true;
   // Any member can flag an event about the goods of another, and a contract could not see the mark.
-  if (isUncertain || (confirmedOnly.hasSkipped && !concerns(null).next().done)) throw new Reverted('RECALL_UNCERTAIN');
+  if (isUncertain || (confirmedOnly.hasSkipped && !concerns(null).next().done))
+    throw new Unanswered('RECALL_UNCERTAIN');
   return false;
+}
+
+/** Runs {@link searchRecalls} on the lists in the state. `readMember` is called after the first access, and may throw. */
+export function isRecalledIn(state: StateReader, weigh: Charge, uri: string, readMember: () => string | null): boolean {
+  if (!isSupplyIndexed(state)) throw new Unanswered('SUPPLY_NOT_INDEXED');
+  return searchRecalls(readerOfLists(state, weigh), weigh, uri, readMember());
 }
