@@ -4,13 +4,15 @@ import { objectOf } from '../../../client/rpc/untrusted-json.ts';
 import { fromBase64, toBase64 } from '../../../client/transactions/transaction-file.ts';
 import type { TrustedGenesis } from '../../../ledger/proof/trusted-genesis.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Bytes, EMPTY } from '../../../ledger/types/bytes.ts';
-import { decode, decodeTrusted, encode } from '../../../ledger/types/codec.ts';
+import { decode, encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';
 import { anchors } from '../rules/collection.ts';
-import { version as codec, idOf, isBodyOf, isSigned, type Kind, SALT_BYTES } from '../rules/version.ts';
+import { anchorByAuthor } from '../rules/disclosure.ts';
+import { version as codec, idOf, isBodyOf, isSigned, type Kind, valueIn } from '../rules/version.ts';
 import type { ReplicaNode } from './replica-node.ts';
 import { fetchBody, type VersionInfo } from './versions.ts';
 
@@ -84,10 +86,10 @@ export function provedVersion(file: ProofFile, { chainId, claim }: VerifiedProof
   if (body === null || !isBodyOf(header, body)) return invalid('the value is not the one that was signed');
   const { collection, key, kind, author, time } = header;
   const id = idOf(chainId, header);
-  const stored = claim.type === 'state' && claim.key === anchors.path(author, id) ? claim.value : null;
-  const anchor = stored && decodeTrusted(anchors.codec, stored);
-  if (anchor?.collection !== collection) return invalid('its author has not anchored the version');
-  const value = body.subarray(SALT_BYTES);
+  const proved: StateReader = { get: path => (claim.type === 'state' && claim.key === path ? claim.value : null) };
+  const anchor = anchorByAuthor(proved, header, id);
+  if (anchor === null) return invalid('its author has not anchored the version');
+  const value = valueIn(body);
   return ok({ id, collection, key, kind, author, member: anchor.member, time, anchoredAt: anchor.time, value });
 }
 

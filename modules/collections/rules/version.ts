@@ -1,4 +1,4 @@
-/** A version of a key, as its author signs it. Replicas and clients check it; the ledger only ever sees its id. */
+/** A version of a key, as its author signs it. Replicas and clients check it; the ledger sees only its id, unless it is disclosed. */
 import { sha256, sha256Hex, verify } from '#crypto';
 import { type Address, address } from '../../../ledger/types/address.ts';
 import { type Bytes, compareText, concatBytes, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
@@ -34,7 +34,9 @@ export const CONTEXT_DOTS_MAX = 32;
 export const AHEAD_MS_MAX = 5 * 60_000;
 
 export const KEY_FORM = '1 to 200 bytes of text without control characters';
-export const isKey = (key: string): boolean => /^[^\p{Cc}\p{Cs}]+$/u.test(key) && utf8(key).length <= 200;
+/** Ranges instead of Unicode's categories Cc and Cs: the ledger decodes keys, and must not depend on a table. */
+const KEY_PATTERN = /^[\x20-\x7e\xa0-\ud7ff\ue000-\u{10ffff}]+$/u;
+export const isKey = (key: string): boolean => KEY_PATTERN.test(key) && utf8(key).length <= 200;
 export const keyText: Codec<string> = uninternedText(200, isKey, KEY_FORM);
 
 /** Up to the year 9999, so that it can be shown. */
@@ -112,6 +114,9 @@ export const isSigned = (chainId: ChainId, { header, key, signature }: Version):
 
 export const isBodyOf = ({ size, digest }: Header, body: Bytes): boolean =>
   body.length === size && sha256Hex(body) === digest;
+
+/** A deletion has none. */
+export const valueIn = (body: Bytes): Bytes => body.subarray(SALT_BYTES);
 
 /** The writer contains the author, so nobody can make a dot of another. */
 export const dotOf = ({ author, session, time }: Header): Dot => ({

@@ -1,0 +1,50 @@
+/** What the rules of other modules, and contracts, can find out about collections: anchors, and values that are shown to them. */
+import { type Context, weigh } from '../../../ledger/module/operation.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { decode } from '../../../ledger/types/codec.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
+import { type Anchor, anchors } from './collection.ts';
+import { version as codec, type Header, idOf, isBodyOf, valueIn } from './version.ts';
+
+/** For decoding a version, which has at most 1.3 kB, and for its id. */
+const VERSION_WEIGHT = 50;
+const HASHED_BYTES_PER_WEIGHT = 128;
+
+/** A value with its anchor. `account` is its author. `member` and `time` are those of the anchor, so the ledger vouches for them. */
+export interface Disclosed extends Anchor {
+  readonly key: string;
+  readonly value: Bytes;
+}
+
+/** Any account of a collection can anchor any id. Only an anchor by the author says who has written the version. */
+export const anchorOf = (state: StateReader, account: Address, version: Hash): Anchor | null =>
+  anchors.get(state, account, version);
+
+/** Returns null unless the author has anchored the version with this header and id in the collection that it names. */
+export function anchorByAuthor(state: StateReader, { author, collection }: Header, id: Hash): Anchor | null {
+  const anchor = anchorOf(state, author, id);
+  return anchor?.collection === collection ? anchor : null;
+}
+
+/**
+ * Returns null unless `version` is a value that its author has anchored, and `body` is its body. `weighWork` replaces
+ * the meter of the state. The signature in `version` is not looked at: the author has signed the anchor.
+ */
+export function disclosed(
+  { state, chainId }: Pick<Context, 'state' | 'chainId'>,
+  version: Bytes,
+  body: Bytes,
+  weighWork: (weight: number) => void = weight => weigh({ state }, weight),
+): Disclosed | null {
+  weighWork(VERSION_WEIGHT);
+  const decoded = decode(codec, version);
+  if (!decoded.ok) return null;
+  const { header } = decoded.value;
+  if (header.kind !== 'value') return null;
+  const anchor = anchorByAuthor(state, header, idOf(chainId, header));
+  if (anchor === null) return null;
+  weighWork(Math.floor(body.length / HASHED_BYTES_PER_WEIGHT));
+  return isBodyOf(header, body) ? { ...anchor, key: header.key, value: valueIn(body) } : null;
+}
