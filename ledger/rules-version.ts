@@ -102,3 +102,5 @@ export const SIGNATURES_COFACTORED = 7;
 export const CONFIG_VOTED = 7;
 /** Each member has a budget of bytes for a day. */
 export const BYTES_BUDGETED = 7;
+/** Contracts can read the anchors of collections, and check disclosed values. */
+export const ANCHORS_READ = 7;

@@ -26,7 +26,7 @@ const DEMO = ['cli/demo', 'cli/commands/demo.ts'];
 const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', ...DEMO];
 
 test.each([
-  ['collections', ['modules/collections', ...DEMO]],
+  ['collections', ['modules/collections', ...EVM]],
   ['coordination', ['modules/coordination']],
   ['evm', EVM],
   ['supply', ['modules/supply', ...EVM]],

@@ -1,6 +1,6 @@
 /** Which version of a key a command means. */
 import { parseHash } from '../../../cli/module.ts';
-import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { err, type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { CollectionClient, ReadOptions } from '../client/collection.ts';
 import { documentFault, isOfDocument, type VersionInfo } from '../client/versions.ts';
 
@@ -12,6 +12,11 @@ export const VERSION_OPTION = [
 
 export const notFound = (message: string): FaultError =>
   new FaultError({ code: 'NOT_FOUND', message, hint: 'see quorate collection keys, and history' });
+
+export const withAnchorHint = <T>(result: Result<T, Fault>): Result<T, Fault> =>
+  result.ok || result.error.code !== 'NOT_ANCHORED'
+    ? result
+    : err({ ...result.error, hint: 'its author runs quorate collection anchor; or choose another with --id' });
 
 /** The version with an id, or the only current one. */
 export async function chooseVersion(

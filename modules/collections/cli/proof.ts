@@ -10,7 +10,7 @@ import { err, type Fault, type Result, unwrap } from '../../../ledger/types/erro
 import type { CollectionClient } from '../client/collection.ts';
 import { parseProofFile, provedVersion } from '../client/proof.ts';
 import { isOfDocument } from '../client/versions.ts';
-import { chooseVersion, VERSION_OPTION } from './choice.ts';
+import { chooseVersion, VERSION_OPTION, withAnchorHint } from './choice.ts';
 import { openCollection, type PrivateOptions, parseKey, withWallet } from './options.ts';
 
 const SHOWN_BYTES_MAX = 4_096;
@@ -28,10 +28,7 @@ async function proofOf(collection: CollectionClient, key: string, id?: string): 
       hint: 'run quorate doc sync --anchor',
     });
   }
-  const proof = await collection.proof(await chooseVersion(collection, key, id));
-  return proof.ok || proof.error.code !== 'NOT_ANCHORED'
-    ? proof
-    : err({ ...proof.error, hint: 'its author runs quorate collection anchor; or choose another with --id' });
+  return withAnchorHint(await collection.proof(await chooseVersion(collection, key, id)));
 }
 
 export function registerProof(group: Command): void {

@@ -14,6 +14,7 @@ import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { anchor } from '../rules/anchor.ts';
 import type { Quorum } from '../rules/collection.ts';
+import type { Disclosure } from '../rules/disclosure.ts';
 import {
   contextOf,
   type Dot,
@@ -28,10 +29,11 @@ import {
   time,
   VALUE_BYTES_MAX,
   type Version,
+  valueIn,
 } from '../rules/version.ts';
 import { asResult, createListings, type Listings, type ReadOptions } from './listings.ts';
 import { completeNamed, findNamed, namedSession } from './once.ts';
-import { makeProof } from './proof.ts';
+import { makeDisclosure, makeProof } from './proof.ts';
 import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
 import { signVersion } from './signing.ts';
 import { commonStart, isSameKey, spellingsOf } from './spellings.ts';
@@ -99,6 +101,8 @@ export interface CollectionClient extends Listings {
   anchor(version: Hash, operations?: readonly Operation[]): Answer<FinalReceipt>;
   /** The text of a file that shows an outsider the value of an anchored version, its author and its time. */
   proof(version: VersionInfo): Answer<string>;
+  /** What a contract or a module needs to check an anchored value. In a transaction, every member can read it. */
+  disclosure(version: VersionInfo): Answer<Disclosure>;
 }
 
 /** What a reader has seen of a key. It gets that as a text, the context, and gives it back with its write. */
@@ -242,13 +246,13 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
         if (!current.ok) return current;
         const versions: (VersionInfo & { readonly value: Bytes })[] = [];
         for (const version of current.value.versions) {
-          const value = await valueIn(node, version);
+          const value = await fetchValue(node, version);
           if (!value.ok) return value;
           versions.push({ ...version, value: value.value });
         }
         return ok({ ...current.value, versions });
       }),
-    fetchValue: version => withNode(node => valueIn(node, version)),
+    fetchValue: version => withNode(node => fetchValue(node, version)),
     async put(key, value, given = {}) {
       const bytes = typeof value === 'string' ? utf8(value) : value;
       if (bytes.length > VALUE_BYTES_MAX)
@@ -262,6 +266,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     anchor: (version, operations = []) =>
       sendTransaction(rpcClient(options), signer, [operationOf(anchor, { name, version }), ...operations]),
     proof: version => withNode(node => makeProof(node, version)),
+    disclosure: version => withNode(node => makeDisclosure(node, version)),
   };
 }
 
@@ -326,7 +331,7 @@ async function peek(node: ReplicaNode, name: string, key: string, quorum: Quorum
   return ok({ versions, context, erasedUntil, members });
 }
 
-async function valueIn(node: ReplicaNode, version: VersionInfo): Answer<Bytes> {
+async function fetchValue(node: ReplicaNode, version: VersionInfo): Answer<Bytes> {
   const body = await fetchBody(node, version);
-  return body.ok ? ok(body.value.subarray(SALT_BYTES)) : body;
+  return body.ok ? ok(valueIn(body.value)) : body;
 }

@@ -11,7 +11,7 @@ import { decode, encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';
 import { anchors } from '../rules/collection.ts';
-import { anchorByAuthor } from '../rules/disclosure.ts';
+import { anchorByAuthor, type Disclosure } from '../rules/disclosure.ts';
 import { version as codec, idOf, isBodyOf, isSigned, type Kind, valueIn } from '../rules/version.ts';
 import type { ReplicaNode } from './replica-node.ts';
 import { fetchBody, type VersionInfo } from './versions.ts';
@@ -39,9 +39,8 @@ export interface ProvedVersion {
   readonly value: Bytes;
 }
 
-export async function makeProof(node: ReplicaNode, info: VersionInfo): Promise<Result<string, Fault>> {
-  const key = anchors.path(info.author, info.id);
-  const anchored = await node.rpc.call('state_get', { key });
+async function fetchAnchored(node: ReplicaNode, info: VersionInfo): Promise<Result<Disclosure, Fault>> {
+  const anchored = await node.rpc.call('state_get', { key: anchors.path(info.author, info.id) });
   if (!anchored.ok && anchored.error.code !== 'NOT_FOUND') return anchored;
   if (!anchored.ok || anchored.value.value === null)
     return err({
@@ -49,13 +48,29 @@ export async function makeProof(node: ReplicaNode, info: VersionInfo): Promise<R
       message: `the version ${info.id} is not anchored`,
       hint: 'its author can anchor it',
     });
-  const [proof, body] = await Promise.all([node.rpc.call('state_getProof', { key }), fetchBody(node, info)]);
+  const body = await fetchBody(node, info);
+  return body.ok ? ok({ version: encode(codec, info.signed), body: body.value }) : body;
+}
+
+/** Refuses what the ledger would, because a transaction that fails shows its value too. */
+export async function makeDisclosure(node: ReplicaNode, info: VersionInfo): Promise<Result<Disclosure, Fault>> {
+  if (info.kind === 'value') return fetchAnchored(node, info);
+  return err({
+    code: 'NOT_A_VALUE',
+    message: `the version ${info.id} is a deletion or belongs to a document`,
+    hint: 'put what is to be disclosed under a key of its own, and anchor that',
+  });
+}
+
+export async function makeProof(node: ReplicaNode, info: VersionInfo): Promise<Result<string, Fault>> {
+  const anchored = await fetchAnchored(node, info);
+  if (!anchored.ok) return anchored;
+  const proof = await node.rpc.call('state_getProof', { key: anchors.path(info.author, info.id) });
   if (!proof.ok) return proof;
-  if (!body.ok) return body;
   const file: ProofFile = {
     bundle: proof.value.bundle,
-    version: toBase64(encode(codec, info.signed)),
-    body: toBase64(body.value),
+    version: toBase64(anchored.value.version),
+    body: toBase64(anchored.value.body),
   };
   return ok(`${JSON.stringify({ type: TYPE, ...file }, null, 2)}\n`);
 }

@@ -12,6 +12,12 @@ import { version as codec, type Header, idOf, isBodyOf, valueIn } from './versio
 const VERSION_WEIGHT = 50;
 const HASHED_BYTES_PER_WEIGHT = 128;
 
+/** What shows a value to somebody outside its collection: the encoded version, and the salt with the value. */
+export interface Disclosure {
+  readonly version: Bytes;
+  readonly body: Bytes;
+}
+
 /** A value with its anchor. `account` is its author. `member` and `time` are those of the anchor, so the ledger vouches for them. */
 export interface Disclosed extends Anchor {
   readonly key: string;
@@ -28,23 +34,28 @@ export function anchorByAuthor(state: StateReader, { author, collection }: Heade
   return anchor?.collection === collection ? anchor : null;
 }
 
-/**
- * Returns null unless `version` is a value that its author has anchored, and `body` is its body. `weighWork` replaces
- * the meter of the state. The signature in `version` is not looked at: the author has signed the anchor.
- */
-export function disclosed(
+/** The same as {@link disclosed}, with the id of the version, for a caller that has a meter of its own. */
+export function checkDisclosure(
   { state, chainId }: Pick<Context, 'state' | 'chainId'>,
-  version: Bytes,
-  body: Bytes,
-  weighWork: (weight: number) => void = weight => weigh({ state }, weight),
-): Disclosed | null {
-  weighWork(VERSION_WEIGHT);
+  { version, body }: Disclosure,
+  charge: (weight: number) => void,
+): { readonly id: Hash; readonly shown: Disclosed } | null {
+  charge(VERSION_WEIGHT);
   const decoded = decode(codec, version);
   if (!decoded.ok) return null;
   const { header } = decoded.value;
   if (header.kind !== 'value') return null;
-  const anchor = anchorByAuthor(state, header, idOf(chainId, header));
+  const id = idOf(chainId, header);
+  const anchor = anchorByAuthor(state, header, id);
   if (anchor === null) return null;
-  weighWork(Math.floor(body.length / HASHED_BYTES_PER_WEIGHT));
-  return isBodyOf(header, body) ? { ...anchor, key: header.key, value: valueIn(body) } : null;
+  charge(Math.floor(body.length / HASHED_BYTES_PER_WEIGHT));
+  return isBodyOf(header, body) ? { id, shown: { ...anchor, key: header.key, value: valueIn(body) } } : null;
 }
+
+/**
+ * Returns null unless `version` is a value that its author has anchored, and `body` is its body. The key and the
+ * signature in `version` are not checked, because the author has signed the anchor. So other bytes can have the same
+ * result: never tell disclosures apart by `version`.
+ */
+export const disclosed = (context: Pick<Context, 'state' | 'chainId'>, version: Bytes, body: Bytes): Disclosed | null =>
+  checkDisclosure(context, { version, body }, weight => weigh(context, weight))?.shown ?? null;

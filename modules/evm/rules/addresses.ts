@@ -39,7 +39,7 @@ export function tokenAt(address: Hex): string | null {
   return isTokenId(token) ? token : null;
 }
 
-/** The contract that answers questions about members and goods. */
+/** The contract that answers questions about members, goods and anchors. */
 export const LEDGER_ADDRESS: Hex = '0x0000000000000000000000000000000000007172';
 
 /** Whether nobody could ever spend what an address gets: a token, the ledger contract, a precompile, or 0. */

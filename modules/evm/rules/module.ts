@@ -14,7 +14,7 @@ import { transact } from './transact.ts';
 /** Smart contracts for the Ethereum Virtual Machine. */
 export const evm = ledgerModule({
   name: 'evm',
-  uses: ['members', 'validators', 'tokens', 'supply'],
+  uses: ['members', 'validators', 'tokens', 'supply', 'collections'],
   operations: [allow, revoke, link, call, callWithValue, transact, indexSupply],
   openBlock,
   state: {

@@ -3,6 +3,24 @@ pragma solidity ^0.8.20;
 
 /// What a contract can ask the Quorate ledger that it runs on.
 interface ILedger {
+    /// The record that a version existed in a private collection. `time` is in seconds, like `block.timestamp`.
+    struct Anchor {
+        string collection;
+        string member;
+        uint256 time;
+    }
+
+    /// A value of a private collection. `id` is that of its version. `member` and `time` are those of its anchor.
+    struct Disclosed {
+        bytes32 id;
+        string collection;
+        string key;
+        address author;
+        string member;
+        uint256 time;
+        bytes value;
+    }
+
     /// The id of the member that an address belongs to; empty if it has none, or was revoked.
     function memberOf(address who) external view returns (string memory);
 
@@ -28,6 +46,15 @@ interface ILedger {
 
     /// The same for the recalls of one member, such as the maker. Any member can state a recall of anything.
     function isRecalledBy(string calldata id, string calldata member) external view returns (bool);
+
+    /// The anchor that an account has recorded for the id of a version. Its collection is empty if there is none. It
+    /// reverts if no account of the ledger is linked to the address, and before version 7 of the rules.
+    function anchorOf(address account, bytes32 id) external view returns (Anchor memory);
+
+    /// Checks what `quorate collection disclosure` prints. It reverts unless that is a value which its author has
+    /// anchored, and before version 7 of the rules. Every member can read a value that is in a transaction, and send it
+    /// again: tell values apart by `id`. The key may have had other values since.
+    function disclosed(bytes calldata version, bytes calldata body) external view returns (Disclosed memory);
 }
 
 ILedger constant LEDGER = ILedger(address(0x7172));

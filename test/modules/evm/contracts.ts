@@ -11,7 +11,10 @@ export interface Artifact {
 
 const compiled = new Map<string, ReturnType<typeof compile>>();
 
-export function artifactOf(file: 'Bank' | 'Computing' | 'Edges' | 'Probe' | 'Standard', name: string = file): Artifact {
+export function artifactOf(
+  file: 'Auction' | 'Bank' | 'Computing' | 'Edges' | 'Probe' | 'Standard',
+  name: string = file,
+): Artifact {
   if (!compiled.has(file)) compiled.set(file, compile(sourcePath(file)));
   return compiled.get(file)!.get(name) as Artifact;
 }

@@ -14,11 +14,26 @@ export const wordOf = (value: bigint | Hex): Hex =>
     .toString(16)
     .padStart(2 * WORD, '0')}`;
 
-function encodeText(text: string): Bytes {
-  const bytes = utf8(text);
-  const words = [BigInt(WORD), BigInt(bytes.length)].map(value => bytesOf(wordOf(value)));
-  return concatBytes(...words, bytes, new Uint8Array(-bytes.length & (WORD - 1)));
+/** A word, or the content of a `string` or of `bytes`. */
+type Field = bigint | Bytes;
+
+const encodeWord = (value: bigint | number): Bytes => bytesOf(wordOf(BigInt(value)));
+
+function encodeFields(fields: readonly Field[]): Bytes {
+  const heads: Bytes[] = [];
+  const tails: Bytes[] = [];
+  let offset = WORD * fields.length;
+  for (const field of fields) {
+    heads.push(encodeWord(typeof field === 'bigint' ? field : offset));
+    if (typeof field === 'bigint') continue;
+    const padding = new Uint8Array(-field.length & (WORD - 1));
+    tails.push(encodeWord(field.length), field, padding);
+    offset += WORD + field.length + padding.length;
+  }
+  return concatBytes(...heads, ...tails);
 }
+
+const encodeText = (text: string): Bytes => encodeFields([utf8(text)]);
 
 export const returnWord = (value: bigint | Hex, logs: readonly Log[] = []): NativeResult => ({
   isReverted: false,
@@ -27,6 +42,13 @@ export const returnWord = (value: bigint | Hex, logs: readonly Log[] = []): Nati
 });
 
 export const returnText = (text: string): NativeResult => ({ isReverted: false, output: encodeText(text), logs: [] });
+
+/** For a struct of which at least one field is no word. */
+export const returnStruct = (fields: readonly Field[]): NativeResult => ({
+  isReverted: false,
+  output: concatBytes(encodeWord(WORD), encodeFields(fields)),
+  logs: [],
+});
 
 /** Solidity's `Error(string)`. */
 export const errorOutput = (reason: string): Bytes => concatBytes(bytesOf(ERROR_SELECTOR), encodeText(reason));
@@ -37,6 +59,7 @@ export const revert = (reason: string): NativeResult => ({ isReverted: true, out
 export interface Arguments {
   number(position: number): bigint;
   address(position: number): Hex;
+  bytes(position: number): Bytes;
   text(position: number): string;
 }
 
@@ -52,14 +75,16 @@ function argumentsIn(data: Bytes): Arguments {
   }
   const wordAt = (offset: bigint): bigint => BigInt(hexOf(read(offset, BigInt(WORD))));
   const number = (position: number): bigint => wordAt(BigInt(position * WORD));
+  const bytes = (position: number): Bytes => read(number(position) + BigInt(WORD), wordAt(number(position)));
   return {
     number,
+    bytes,
     address(position) {
       if (number(position) >> 160n !== 0n) throw new BadArgument();
       return `0x${wordOf(number(position)).slice(-40)}`;
     },
     text(position) {
-      const text = fromUtf8(read(number(position) + BigInt(WORD), wordAt(number(position))));
+      const text = fromUtf8(bytes(position));
       if (text === null) throw new BadArgument();
       return text;
     },

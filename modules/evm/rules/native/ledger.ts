@@ -1,4 +1,4 @@
-import { DELIVERIES_KEPT, KEYS_LISTED } from '../../../../ledger/rules-version.ts';
+import { ANCHORS_READ, DELIVERIES_KEPT, KEYS_LISTED } from '../../../../ledger/rules-version.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { membersRecalling } from '../../../supply/rules/custody/recall-statements.ts';
 import { classUriOf, type Id } from '../../../supply/rules/epcis/epc-id.ts';
@@ -9,6 +9,7 @@ import { isRecalledIn, searchRecalls } from '../../../supply/rules/queries/recal
 import type { NativeCall, NativeResult, Weigh } from '../port.ts';
 import { memberOf } from '../state.ts';
 import { type Arguments, dispatch, type NativeContext, Reverted, returnText, returnWord } from './abi.ts';
+import { readAnchor, readDisclosed } from './anchors.ts';
 
 // Each argument is checked as soon as it is read, which decides how a call with two bad ones reverts.
 const idAt = (args: Arguments, position: number): Id => askedId(args.text(position));
@@ -49,6 +50,10 @@ export function callLedger(context: NativeContext, weigh: Weigh, call: NativeCal
       '0x31923083': args => recalled(idAt(args, 0), () => args.text(1)),
       ...(rulesVersion >= DELIVERIES_KEPT && {
         '0x243faed5': args => returnWord(BigInt(wasDeliveredIn(state, idAt(args, 0), args.text(1), args.number(2)))),
+      }),
+      ...(rulesVersion >= ANCHORS_READ && {
+        '0xecbe7ca5': args => readAnchor(context, args),
+        '0x92003bbb': args => readDisclosed(context, weigh, args),
       }),
     },
     call,

@@ -61,6 +61,12 @@ it('writes, anchors with a payment, and proves a value to an outsider', async ()
   const trusted = trustedGenesis(readGenesis(network.genesis));
   expect(unwrap(verifyVersionProof(readFileSync(proof, 'utf8'), trusted)).key).toBe('Äpfel');
   const file = JSON.parse(readFileSync(proof, 'utf8'));
+  const disclosing = (id: string) => ['collection', 'disclosure', 'prices', 'Äpfel', '--id', id, ...as('org1')];
+  const inBase64 = await quorate(...disclosing(anchored.version), '--base64');
+  expect(inBase64).toEqual({ id: anchored.version, version: file.version, body: file.body });
+  const inHex = await quorate(...disclosing(anchored.version));
+  const checked = await quorate('contract', 'call', 'ledger', 'disclosed', inHex.version, inHex.body);
+  expect(JSON.stringify(checked)).toContain(`0x${readFileSync(saved, 'hex')}`);
   writeFileSync(
     proof,
     JSON.stringify({ ...file, body: Buffer.from(file.body, 'base64').fill(49, 32, 34).toString('base64') }),
@@ -71,6 +77,7 @@ it('writes, anchors with a payment, and proves a value to an outsider', async ()
   expect(versions.map(({ member }: { member: string }) => member)).toEqual(['org1', 'org0', 'org1']);
   const proving = ['collection', 'proof', 'prices', 'Äpfel', '--id', versions[0].id, '--out', proof, ...as('org0')];
   expect(await expectRefusal(line(...proving))).toBe('NOT_ANCHORED');
+  expect(await expectRefusal(line(...disclosing(versions[0].id)))).toBe('NOT_ANCHORED');
   expect(await expectRefusal(line('collection', 'purge', 'prices', 'Apfel', ...as('org0')))).toBe('NOT_FOUND');
   await quorate('collection', 'purge', 'prices', 'Äpfel', ...as('org0'));
   expect(await expectRefusal(line('collection', 'get', 'prices', 'Äpfel', ...as('org0')))).toBe('NOT_FOUND');
@@ -89,6 +96,9 @@ it('merges a document that two have edited, and erases a copy of one that was pu
   expect(await quorate(...doc('history', ...as('org0')))).toMatchObject({
     versions: [{ fields: ['crates'] }, { fields: ['seal'] }],
   });
+  const { version: state } = await quorate(...doc('sync', '--anchor', ...as('org0')));
+  const disclosing = ['collection', 'disclosure', 'prices', 'inspection', '--id', state, ...as('org0')];
+  expect(await expectRefusal(line(...disclosing))).toBe('NOT_A_VALUE');
   for (const [verb, more] of [
     ['put', 'oops'],
     ['get', '--raw'],
@@ -162,5 +172,7 @@ it('serves an account that an administrator has added to a member only once that
 });
 
 it('runs the examples of the README', () => {
-  expect(runModuleExamples('collections', network)).toBe("org0,org1\n1.85 org0\nseen pears\n{ seal: 'intact' }\n");
+  expect(runModuleExamples('collections', network)).toBe(
+    "org0,org1\n1.85 org0\ntrue 36\nseen pears\n{ seal: 'intact' }\n",
+  );
 });
