@@ -104,3 +104,5 @@ export const CONFIG_VOTED = 7;
 export const BYTES_BUDGETED = 7;
 /** Contracts can read the anchors of collections, and check disclosed values. */
 export const ANCHORS_READ = 7;
+/** The state says which accounts a member has had as its own, after they were moved or suspended. */
+export const FORMER_ACCOUNTS_KEPT = 7;

@@ -5,18 +5,29 @@
 
 import { entry } from '../../module/entry.ts';
 import type { ModuleState } from '../../module/operation.ts';
-import { CONFIRMATIONS_KEPT } from '../../rules-version.ts';
+import { CONFIRMATIONS_KEPT, FORMER_ACCOUNTS_KEPT } from '../../rules-version.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import type { Address } from '../../types/address.ts';
 import { bool } from '../../types/codec.ts';
 import { type MemberId, memberId, type PublicKey } from '../../types/ids.ts';
-import type { Account } from './account.ts';
+import { type Account, accounts } from './account.ts';
 
 /** The member that has registered it; or its own member, if that has taken its access. */
 export const unconfirmed = entry(memberId, (subject: Address | PublicKey) => `members/unconfirmed/${subject}`);
 
 /** A member that has no manager yet cannot speak for itself. What it is given until then is its own. */
 export const founding = entry(bool, (member: MemberId) => `members/founding/${member}`);
+
+/** The member has had the account as its own. What that has signed outside the ledger stays attributable. */
+export const formerAccounts = entry(
+  bool,
+  (member: MemberId, address: Address) => `members/formerAccount/${member}/${address}`,
+);
+
+/** Whether an account is or was a confirmed one of the member. Once that is true, it stays true. */
+export const hasBelongedTo = (state: StateReader, address: Address, member: MemberId): boolean =>
+  (accounts.get(state, address)?.member === member && unconfirmed.get(state, address) === null) ||
+  formerAccounts.get(state, member, address) !== null;
 
 export interface Change {
   readonly state: ModuleState;
@@ -52,6 +63,16 @@ export function noteAccount(
   if (stranger === null) unconfirmed.set(state, isActive(account) ? null : member, address);
   else if (isNewToMember) unconfirmed.set(state, stranger, address);
   if (isActive(account) && roles.includes('manage') && founding.get(state, member)) founding.set(state, null, member);
+}
+
+/** The same for an account that was one of the member `from` until now. */
+export function noteChangedAccount(change: Change, address: Address, account: Standing, from: MemberId): void {
+  const { state, rulesVersion } = change;
+  const wasConfirmed = rulesVersion >= FORMER_ACCOUNTS_KEPT && unconfirmed.get(state, address) === null;
+  const hasMoved = account.member !== from;
+  noteAccount(change, address, account, hasMoved);
+  if (wasConfirmed && (hasMoved || unconfirmed.get(state, address) !== null))
+    formerAccounts.set(state, true, from, address);
 }
 
 export function noteNode({ state, sender, rulesVersion }: Change, key: PublicKey, member: MemberId): void {

@@ -4,7 +4,7 @@ import { addAccount } from './add-account.ts';
 import { addMember } from './add-member.ts';
 import { addNode } from './add-node.ts';
 import { addPrefix } from './add-prefix.ts';
-import { founding, unconfirmed } from './confirmation.ts';
+import { formerAccounts, founding, unconfirmed } from './confirmation.ts';
 import { moves } from './consent.ts';
 import { delegate } from './delegate.ts';
 import { administratorCount, members as membersEntries, voterCount } from './member.ts';
@@ -73,6 +73,10 @@ export const members = ledgerModule({
       text:
         'Since version 7: an account or a node that its member has not confirmed. It has the member that has ' +
         'registered it; or its own, if that has suspended it or taken `submit` from it.',
+    },
+    'members/formerAccount/<member>/<address>': {
+      entry: formerAccounts,
+      text: 'Since version 7: the account was a confirmed one of the member, and was then moved or lost that confirmation.',
     },
     'members/founding/<member>': {
       entry: founding,

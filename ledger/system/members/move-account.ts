@@ -7,7 +7,7 @@ import { stakingParams } from '../staking/params.ts';
 import { leaveOut, validatorsBackedOnlyBy } from '../staking/power.ts';
 import { stakes } from '../staking/stake.ts';
 import { accounts, putAccount } from './account.ts';
-import { noteAccount } from './confirmation.ts';
+import { noteChangedAccount } from './confirmation.ts';
 import { consents, incrementMoveCount, verifyConsents } from './consent.ts';
 import { members, missingRoles } from './member.ts';
 import {
@@ -72,7 +72,7 @@ export const moveAccount = operation({
       return refuse('LAST_ADMINISTRATOR', address);
     if (hasNoVoter(state, account.member)) return refuse('MEMBER_HAS_VALIDATOR', account.member);
     incrementMoveCount(state, address);
-    noteAccount(context, address, { member: id, roles, suspended: false }, id !== account.member);
+    noteChangedAccount(context, address, { member: id, roles, suspended: false }, account.member);
     emit('members.accountMoved', { account: address, from: account.member, member: id, roles: roles.join(' ') });
     for (const key of abandoned) {
       const outcome = leaveOut(context, stakingParams.get(state)!, key, stakes.get(state, key)!);

@@ -3,7 +3,7 @@ import { address } from '../../types/address.ts';
 import { bool, struct } from '../../types/codec.ts';
 import { roleSet } from '../roles.ts';
 import { accounts, putAccount } from './account.ts';
-import { noteAccount } from './confirmation.ts';
+import { noteChangedAccount } from './confirmation.ts';
 import { members, missingRoles } from './member.ts';
 import {
   hasNoVoter,
@@ -43,7 +43,7 @@ export const updateAccount = operation({
     if (missing !== '') return refuse('MEMBER_LACKS_ROLE', missing);
     if (!putAccount(state, address, { ...account, roles, suspended })) return refuse('LAST_ADMINISTRATOR', address);
     if (hasNoVoter(state, member)) return refuse('MEMBER_HAS_VALIDATOR', member);
-    noteAccount(context, address, { member, roles, suspended }, false);
+    noteChangedAccount(context, address, { member, roles, suspended }, member);
     emit('members.accountUpdated', { account: address, roles: roles.join(' '), suspended: String(suspended) });
     return done;
   },

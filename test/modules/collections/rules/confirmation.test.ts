@@ -5,7 +5,7 @@ import { Overlay } from '../../../../ledger/state/overlay.ts';
 import { addAccount } from '../../../../ledger/system/members/add-account.ts';
 import { addMember } from '../../../../ledger/system/members/add-member.ts';
 import { addNode } from '../../../../ledger/system/members/add-node.ts';
-import { unconfirmed } from '../../../../ledger/system/members/confirmation.ts';
+import { formerAccounts, hasBelongedTo, unconfirmed } from '../../../../ledger/system/members/confirmation.ts';
 import { moveAccount } from '../../../../ledger/system/members/move-account.ts';
 import { removeNode } from '../../../../ledger/system/members/remove-node.ts';
 import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
@@ -113,6 +113,42 @@ describe.each([6, 7])('under version %i, a member', rulesVersion => {
     const { send, registrar } = start(rulesVersion);
     send(alice, updating(clerk, ['submit'], true), updating(clerk, ['submit', 'commission']));
     expect(registrar(clerk.address)).toBeNull();
+  });
+});
+
+describe('an account has belonged to', () => {
+  const moving = ({ address }: TestAccount, to: string): Operation =>
+    op(moveAccount, { account: address, member: member(to), roles: ['submit'], consents: [] });
+
+  function startFollowing() {
+    const ledger = start(7);
+    const membersOf = ({ address }: TestAccount): string[] =>
+      ['org0', 'org1', 'org2'].filter(id => hasBelongedTo(ledger.tree(), address, member(id)));
+    return { ...ledger, membersOf };
+  }
+
+  it('each member that has confirmed it, also after it was suspended or moved', () => {
+    const { send, membersOf } = startFollowing();
+    send(manager, adding(accomplice, 'org2'), updating(clerk, ['submit'], true));
+    send(alice, moving(accomplice, 'org1'));
+    expect([clerk, accomplice].map(membersOf)).toEqual([['org2'], ['org2']]);
+    send(alice, moving(accomplice, 'org0'), moving(accomplice, 'org2'));
+    expect(membersOf(accomplice)).toEqual(['org0', 'org2']);
+  });
+
+  it('no member that has only suspended it, or from which it was moved unconfirmed', () => {
+    const { send, membersOf } = startFollowing();
+    send(alice, adding(planted, 'org2'));
+    send(manager, updating(planted, ['submit'], true));
+    expect(membersOf(planted)).toEqual([]);
+    send(alice, moving(planted, 'org1'));
+    expect(membersOf(planted)).toEqual([]);
+  });
+
+  it('no former member under version 6', () => {
+    const { send, tree } = start(6);
+    send(alice, moving(clerk, 'org1'));
+    expect(formerAccounts.get(tree(), member('org2'), clerk.address)).toBeNull();
   });
 });
 

@@ -8,7 +8,7 @@ import { addAccount } from '../../../../ledger/system/members/add-account.ts';
 import { addMember } from '../../../../ledger/system/members/add-member.ts';
 import { addNode } from '../../../../ledger/system/members/add-node.ts';
 import { addPrefix } from '../../../../ledger/system/members/add-prefix.ts';
-import { unconfirmed } from '../../../../ledger/system/members/confirmation.ts';
+import { formerAccounts, unconfirmed } from '../../../../ledger/system/members/confirmation.ts';
 import type { Consent } from '../../../../ledger/system/members/consent.ts';
 import { delegate } from '../../../../ledger/system/members/delegate.ts';
 import { memberExists, members } from '../../../../ledger/system/members/member.ts';
@@ -444,7 +444,7 @@ describe('an account or node that a manager of another member has registered', (
     expect(runTransactions(network(), ...steps).verdict).toBe('ok');
   });
 
-  it('is only counted, and no longer confirmed, after an administrator has moved it there and back', () => {
+  it('is only counted, remembered, and no longer confirmed, after an administrator has moved it there and back', () => {
     const net = network();
     const { state } = runTransactions(
       net,
@@ -452,7 +452,11 @@ describe('an account or node that a manager of another member has registered', (
     );
     expect(unconfirmed.get(state.tree, clerk.address)).toBe('org0');
     const counted = new Map(
-      [`members/moves/${clerk.address}`, unconfirmed.path(clerk.address)].map(key => [key, null]),
+      [
+        `members/moves/${clerk.address}`,
+        unconfirmed.path(clerk.address),
+        formerAccounts.path(member('org2'), clerk.address),
+      ].map(key => [key, null]),
     );
     expect(rootOfOperations(update(state.tree, counted))).toBe(net.start.header.stateRoot);
   });
