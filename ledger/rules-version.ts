@@ -106,3 +106,5 @@ export const BYTES_BUDGETED = 7;
 export const ANCHORS_READ = 7;
 /** The state says which accounts a member has had as its own, after they were moved or suspended. */
 export const FORMER_ACCOUNTS_KEPT = 7;
+/** A collection can give each member a folder that only it writes: `collections.createWithFolders`. */
+export const MEMBER_FOLDERS = 7;

@@ -164,7 +164,7 @@ export function collectionRoutes(ledger: Ledger, { urls, pin }: Nodes, wallet: S
       }),
       bodyBytesMax: 1.5 * VALUE_BYTES_MAX,
       answers: written,
-      errors: [...ERRORS, 'CONFLICT', 'NAME_TAKEN'],
+      errors: [...ERRORS, 'NOT_YOUR_FOLDER', 'CONFLICT', 'NAME_TAKEN'],
       answer(call) {
         const { params, body, idempotencyKey: once } = call;
         const value = fromBase64(body.value);
@@ -184,7 +184,7 @@ export function collectionRoutes(ledger: Ledger, { urls, pin }: Nodes, wallet: S
       kind: PRIVATE_DELETE,
       params: { collection, key, context },
       answers: written,
-      errors: [...ERRORS, 'CONFLICT', 'NAME_TAKEN'],
+      errors: [...ERRORS, 'NOT_YOUR_FOLDER', 'CONFLICT', 'NAME_TAKEN'],
       answer(call) {
         const { params, idempotencyKey: once } = call;
         const options = { once, context: params.context };

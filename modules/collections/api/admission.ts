@@ -19,6 +19,8 @@ export interface CollectionPorts extends ModulePorts {
 
 export interface Admitted extends Collection {
   readonly name: string;
+  /** Of the account. */
+  readonly member: MemberId;
 }
 
 export const unknownCollection = (name: string): Fault =>
@@ -74,7 +76,7 @@ export async function admit(
   const members = readers.ok ? readers.value.membersOf(name) : collection.members;
   if (!members.includes(member)) return refused(`${member} is not in the collection ${name}`);
   if (!readers.ok) return readers;
-  if (readers.value.isConfirmed(name, address, member)) return ok({ ...collection, members, name });
+  if (readers.value.isConfirmed(name, address, member)) return ok({ ...collection, members, name, member });
   const hint = confirmHint(member, address);
   return err(collectionFault('ACCESS_REFUSED', `${member} has not confirmed ${address} as its own account`, { hint }));
 }

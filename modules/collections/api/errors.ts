@@ -6,6 +6,11 @@ export const collectionFault = moduleErrors({
     status: 403,
     hint: 'use an account of a member of the collection that signs with one key, and check the clock',
   },
+  NOT_YOUR_FOLDER: {
+    number: LEDGER_REFUSAL,
+    status: 403,
+    hint: 'use a key that begins with the id of your member and a slash, or one without a slash, which all members write',
+  },
   NOT_A_REPLICA: { number: LEDGER_REFUSAL, status: 421, hint: 'call a node of a member of the collection' },
   TOO_FEW_REPLICAS: {
     number: LEDGER_REFUSAL,

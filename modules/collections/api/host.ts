@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { KEYS_ASKED_TOGETHER } from '../../../ledger/rules-version.ts';
 import { accounts, formerKeys } from '../../../ledger/system/members/account.ts';
+import { hasBelongedTo } from '../../../ledger/system/members/confirmation.ts';
 import { nodes } from '../../../ledger/system/members/network-node.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
@@ -17,6 +18,7 @@ import { leave, storedCollections } from '../replication/leaving.ts';
 import { question } from '../replication/messages.ts';
 import { type Effect, peersOf, type Replica, type Task } from '../replication/replica.ts';
 import { collections, memberships } from '../rules/collection.ts';
+import { hasFolders } from '../rules/folders.ts';
 import { type Changes, createChanges } from './changes.ts';
 import { withGroups } from './grouping.ts';
 import { LazyStore } from './lazy-store.ts';
@@ -73,6 +75,8 @@ export function startHost(ports: ServicePorts): Host {
       const isCurrent = account?.threshold === 1 && account.keys.includes(key);
       return isCurrent || formerKeys.get(state.newest(), address, key) ? account!.member : null;
     },
+    hasFolders: name => hasFolders(state.newest(), name),
+    hasBelongedTo: (address, member) => hasBelongedTo(state.newest(), address, member),
     stored: changes.add,
   };
 

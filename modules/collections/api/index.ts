@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
+import type { StateReader as StateView } from '../../../ledger/state/overlay.ts';
 import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
@@ -27,6 +28,7 @@ import {
 } from '../../../node/module.ts';
 import { anchorIndex } from '../indexes/anchors.ts';
 import { type Collection, collections, consents, memberships } from '../rules/collection.ts';
+import { hasFolders } from '../rules/folders.ts';
 import { neededFor } from '../rules/membership.ts';
 import { type CollectionPorts, unknownCollection } from './admission.ts';
 import { anchorMethods } from './anchors.ts';
@@ -40,14 +42,21 @@ const CONSENTS_PER_READ = 500;
 const collectionObject = named(
   'Collection',
   'A private collection: who is in it, and how many of them writes and reads need by default.',
-  v.object({ name: nameText, members: memberList, writeQuorum: quorumText, readQuorum: quorumText }),
+  v.object({
+    name: nameText,
+    members: memberList,
+    writeQuorum: quorumText,
+    readQuorum: quorumText,
+    memberFolders: note('Whether only a member writes the keys that begin with its id and a slash.', v.boolean()),
+  }),
 );
 
-const present = (name: string, { members, writeQuorum, readQuorum }: Collection) => ({
+const present = (view: StateView, name: string, { members, writeQuorum, readQuorum }: Collection) => ({
   name,
   members,
   writeQuorum,
   readQuorum,
+  memberFolders: hasFolders(view, name),
 });
 
 interface WaitingChange {
@@ -101,7 +110,7 @@ function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
           chainId: chain.status().chainId,
           now: formatTimestamp(Date.now()),
         };
-        return ok({ ...present(name, collection), changes, node });
+        return ok({ ...present(state.newest(), name, collection), changes, node });
       },
     }),
     method({
@@ -114,7 +123,13 @@ function ledgerMethods({ state, chain, host }: CollectionPorts): Method[] {
         const found = member === undefined ? null : findMember(state.newest(), member);
         if (found?.ok === false) return found;
         const prefix = found === null ? collections.path('') : memberships.path(found.value, '');
-        return entriesPage(state, prefix, page, context, view => name => present(name, collections.get(view, name)!));
+        return entriesPage(
+          state,
+          prefix,
+          page,
+          context,
+          view => name => present(view, name, collections.get(view, name)!),
+        );
       },
     }),
   ];

@@ -40,7 +40,7 @@ export const versionObject = named(
   'A version of a key in a collection, as its author has signed it. The client library decodes and checks it.',
   v.object({
     signed: base64Text,
-    member: note('Of its author.', memberText),
+    member: note('Of its author; in a member folder, the member of that.', memberText),
     isErased: v.boolean(),
     body: note('null if it has more than 16 KiB, or is erased or not asked for.', nullable(base64Text)),
   }),

@@ -2,11 +2,12 @@ import * as v from 'valibot';
 import { type Bytes, concatBytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
-import type { Hash } from '../../../ledger/types/ids.ts';
+import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
 import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import { base64Text, countNumber, fault, fromBase64, type Method, method, note } from '../../../node/module.ts';
 import { check } from '../replication/exchange.ts';
 import { SIBLINGS_MAX, write } from '../replication/quorum.ts';
+import { hasFolders, mayWrite } from '../rules/folders.ts';
 import { idOf, isPurge, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
 import { admit, type CollectionPorts } from './admission.ts';
 import { collectionFault } from './errors.ts';
@@ -18,6 +19,11 @@ const UPLOAD_MS_MAX = 5 * 60_000;
 
 const invalid = (parameter: string, what: string): Fault =>
   fault('INVALID_PARAMS', `parameter ${parameter} is wrong: ${what}`, { data: { parameter } });
+
+const notYourFolder = (collection: string, member: MemberId): Fault =>
+  collectionFault('NOT_YOUR_FOLDER', `${collection} has member folders, and the key is not in that of ${member}`, {
+    hint: `use a key that begins with ${member}/, or one without a slash, which all members write`,
+  });
 
 const REFUSALS = {
   crowded: () => collectionFault('TOO_MANY_SIBLINGS', `the key has ${SIBLINGS_MAX} concurrent versions`),
@@ -59,7 +65,14 @@ export function putMethod(ports: CollectionPorts): Method {
       quorum: v.optional(quorumText),
     },
     result: v.object({ members: memberList }),
-    errors: [...ACCESS_ERRORS, 'TOO_FEW_REPLICAS', 'TOO_MANY_SIBLINGS', 'VERSION_ERASED', 'MEMBER_STORAGE_FULL'],
+    errors: [
+      ...ACCESS_ERRORS,
+      'NOT_YOUR_FOLDER',
+      'TOO_FEW_REPLICAS',
+      'TOO_MANY_SIBLINGS',
+      'VERSION_ERASED',
+      'MEMBER_STORAGE_FULL',
+    ],
     async handler({ signed, body: text, offset = 0, quorum }) {
       const { chainId } = ports.chain.status();
       const decoded = decode(versionCodec, fromBase64(signed) ?? EMPTY);
@@ -69,6 +82,9 @@ export function putMethod(ports: CollectionPorts): Method {
       const { header, key } = decoded.value;
       const admitted = await admit(ports, header.collection, header.author, key);
       if (!admitted.ok) return admitted;
+      const { member } = admitted.value;
+      if (!mayWrite(member, header.key) && hasFolders(ports.state.newest(), header.collection))
+        return err(notYourFolder(header.collection, member));
       const needed = neededMembers(admitted.value, quorum, admitted.value.writeQuorum);
       if (!needed.ok) return needed;
       const connected = ports.host().connected(header.collection);

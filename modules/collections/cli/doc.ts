@@ -79,6 +79,11 @@ async function sync(name: string, key: string, options: AnchorOptions, command: 
     });
   }
   save();
+  if (!synced.ok && synced.error.code === 'NOT_YOUR_FOLDER')
+    throw new FaultError({
+      ...synced.error,
+      hint: `to drop your ${document.unsent()} unsent changes, delete ${file} and sync again`,
+    });
   const counts = unwrap(synced);
   async function write() {
     const state = await document.writeState(collection, options);

@@ -17,13 +17,14 @@ import { operationOf } from '../../../client/transactions/transaction.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import { MEMBERS_MAX } from '../rules/collection.ts';
-import { consent, create } from '../rules/membership.ts';
+import { consent, create, createWithFolders } from '../rules/membership.ts';
 import { parseName, quorumOption } from './options.ts';
 
 interface CreateOptions extends SendOptions {
   readonly members: readonly MemberId[];
   readonly writeQuorum?: string;
   readonly readQuorum?: string;
+  readonly memberFolders?: true;
 }
 
 const MANAGER = ['--wallet <name>', 'a manager of a member of the collection'] as const;
@@ -35,12 +36,14 @@ export function registerMembers(collection: Command): void {
     .requiredOption('--members <ids>', 'its members, comma-separated, with your own', parseMembers)
     .addOption(quorumOption('write', 'majority'))
     .addOption(quorumOption('read', 'majority'))
+    .option('--member-folders', 'only a member writes the keys that begin with its id and a slash; for good')
     .requiredOption(...MANAGER)
     .addHelpText('after', '\nExample:\n  quorate collection create prices --members org0,org1 --wallet org0')
     .action(
       sendAction(({ options }: SigningContext<CreateOptions>, name: string) => {
         const { members, writeQuorum = 'majority', readQuorum = 'majority' } = options;
-        return [operationOf(create, { name: parseName(name), members, writeQuorum, readQuorum })];
+        const creating = options.memberFolders ? createWithFolders : create;
+        return [operationOf(creating, { name: parseName(name), members, writeQuorum, readQuorum })];
       }),
     );
   collection
@@ -50,9 +53,17 @@ export function registerMembers(collection: Command): void {
     .action(async (_options: object, command: Command) => {
       const { rpc, output } = contextOf(command);
       const collections = unwrap(await everyItem(rpc, 'collection_list', {}));
-      const rows = collections.map(each => [each.name, each.members.join(', '), each.writeQuorum, each.readQuorum]);
+      const rows = collections.map(each => [
+        each.name,
+        each.members.join(', '),
+        each.writeQuorum,
+        each.readQuorum,
+        each.memberFolders ? 'yes' : 'no',
+      ]);
       output.answer({ collections }, () =>
-        rows.length === 0 ? 'no collections' : table(['name', 'members', 'write quorum', 'read quorum'], rows),
+        rows.length === 0
+          ? 'no collections'
+          : table(['name', 'members', 'write quorum', 'read quorum', 'member folders'], rows),
       );
     });
   collection
@@ -67,6 +78,7 @@ export function registerMembers(collection: Command): void {
           ['members', found.members.join(', ')],
           ['write quorum', found.writeQuorum],
           ['read quorum', found.readQuorum],
+          ['member folders', found.memberFolders ? 'yes' : 'no'],
           ['on this node', node.isReplica ? 'yes' : 'no'],
           ...found.changes.map(
             ({ member, joins, missing }) =>

@@ -16,6 +16,7 @@ export interface ReplicaNode {
   readonly chainId: ChainId;
   readonly access: string;
   readonly writeQuorum: string;
+  readonly hasFolders: boolean;
   /** By the node's clock. */
   now(): Millis;
 }
@@ -35,7 +36,7 @@ export const badAnswer = (what: string): Fault => ({
 async function connect(rpc: Rpc, collection: string, { address, key }: Signer): Promise<Result<ReplicaNode, Fault>> {
   const found = await rpc.call('collection_get', { name: collection });
   if (!found.ok) return found;
-  const { members, writeQuorum, node } = found.value;
+  const { members, writeQuorum, memberFolders, node } = found.value;
   if (!node.isReplica)
     return err({
       code: 'NOT_A_REPLICA',
@@ -49,7 +50,9 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
   const aheadMs = nodeTime - Date.now();
   const claim = { collection, account: address, node: nodeKey, until: nodeTime + ACCESS_MS_MAX };
   const access = toBase64(await signAccess(chainId, claim, key));
-  return ok({ rpc, chainId, access, writeQuorum, now: () => Date.now() + aheadMs });
+  // A node of an earlier release does not say.
+  const hasFolders = memberFolders === true;
+  return ok({ rpc, chainId, access, writeQuorum, hasFolders, now: () => Date.now() + aheadMs });
 }
 
 /** Returns a function that runs calls on the node that has worked last, or else on the next that keeps the collection. */

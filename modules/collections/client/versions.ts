@@ -7,6 +7,7 @@ import { type Bytes, concatBytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../../ledger/types/ids.ts';
+import { mayWrite } from '../rules/folders.ts';
 import {
   BYTES_PER_MS_MIN,
   version as codec,
@@ -54,6 +55,8 @@ export function readVersions(
     const { header } = decoded.value;
     if (header.collection !== collection || header.key !== (key ?? header.key))
       return err(badAnswer('a version of another key'));
+    if (node.hasFolders && !mayWrite(member, header.key))
+      return err(badAnswer('a version that one member has written in the folder of another'));
     const { kind, author, time, erasesAt, size } = header;
     const own = { id: idOf(node.chainId, header), key: header.key, kind, author, member, time, erasesAt, isErased };
     read.push({

@@ -47,7 +47,7 @@ export const collection: PageHandler = async (call, { name = '', anchors: cursor
   if (!isCollectionName(name)) return notFound(`there is no collection “${name}”`, 'choose one under Collections');
   const found = await call('collection_get', { name });
   if (!found.ok) return found;
-  const { members, writeQuorum, readQuorum, changes } = found.value;
+  const { members, writeQuorum, readQuorum, memberFolders, changes } = found.value;
   const anchors = await call('collection_listAnchors', { name, limit: PAGE_SIZE, cursor });
   const names = await fetchNames(call, anchors);
   const urlWith: UrlWith = query => pageUrl(collectionUrl(name), query);
@@ -67,6 +67,7 @@ ${facts([
   ['Members', memberLinks(names, members)],
   ['A write needs', quorumText(writeQuorum, members.length)],
   ['A read needs', quorumText(readQuorum, members.length)],
+  ['Who writes', memberFolders ? 'Each member its own folder, and keys outside of folders' : 'Each member all keys'],
 ])}
 ${section('Waiting for consent', waiting ?? paragraph('No change of the members waits.'), 'consents')}
 ${anchorList}`,

@@ -29,13 +29,14 @@ type Details = Methods['collection_get']['result'];
 const fetchDetails = async (call: RpcCall, listed: readonly Collection[]): Promise<readonly Details[]> =>
   valuesOf(await Promise.all(listed.map(({ name }) => call('collection_get', { name }))));
 
-function collectionRow({ name, members }: Collection, details: readonly Details[], names: Names): Row {
+function collectionRow({ name, members, memberFolders }: Collection, details: readonly Details[], names: Names): Row {
   const [first, ...others] = details.find(each => each.name === name)?.changes ?? [];
   const rest = others.length === 0 ? null : `, and ${others.length} more`;
   return {
     what: collectionLink(name),
     about: [
       memberLinks(names, members),
+      memberFolders ? html`with member folders` : null,
       first ? html`<span class="doubt">${changeWords(first, names)}${rest}</span>` : null,
     ],
   };

@@ -45,9 +45,18 @@ function consentWords({ name, member, joins }: Consent, names: Names, receipt: R
   }
 }
 
+interface Creation {
+  readonly name: string;
+  readonly members: string[];
+}
+
+const creationWords = ({ name, members }: Creation, names: Names): Html =>
+  html`Private collection ${collectionLink(name)} of ${memberLinks(names, members)}`;
+
 const operations: OperationDescriptions = {
-  'collections.create': described<{ name: string; members: string[] }>(
-    ({ name, members }, names) => html`Private collection ${collectionLink(name)} of ${memberLinks(names, members)}`,
+  'collections.create': described(creationWords),
+  'collections.createWithFolders': described<Creation>(
+    (creation, names) => html`${creationWords(creation, names)}, with member folders`,
   ),
   'collections.consent': described(consentWords),
   'collections.anchor': described<{ name: string; version: string }>(

@@ -1,7 +1,8 @@
 /** Moves versions between two replicas. Whoever stores a version fetches it, and checks it. */
 import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
-import type { Hash } from '../../../ledger/types/ids.ts';
+import { type Hash, isMemberId, type MemberId } from '../../../ledger/types/ids.ts';
+import { folderOf } from '../rules/folders.ts';
 import { AHEAD_MS_MAX, idOf, isBodyOf, isErasing, isPurge, isSigned, type Version } from '../rules/version.ts';
 import { eraseKeys } from './erasure.ts';
 import { nodeAt } from './hash-tree.ts';
@@ -15,10 +16,21 @@ import { STORED_PART_BYTES, versions } from './tables.ts';
 /** An answer takes no further version beyond this. */
 const ANSWER_BYTES = 1024 * 1024;
 
+/**
+ * The member in whose name a version is written; null if its signer may not write it. A folder takes the versions of
+ * former accounts too: otherwise a replica that gets one after its author has moved would refuse what others hold.
+ */
+function memberBehind(replica: Replica, { header, key }: Version): MemberId | null {
+  const member = replica.memberOfSigner(header.author, key);
+  const folder = folderOf(header.key);
+  if (member === null || folder === null || !replica.hasFolders(header.collection)) return member;
+  return isMemberId(folder) && replica.hasBelongedTo(header.author, folder) ? folder : null;
+}
+
 /** Returns null for a version that no replica may store, or not yet. */
 export function check(replica: Replica, version: Version, body: Bytes | null): Incoming | null {
-  const { header, key } = version;
-  const payer = replica.memberOfSigner(header.author, key);
+  const { header } = version;
+  const payer = memberBehind(replica, version);
   const now = replica.now();
   if (payer === null || !isSigned(replica.chainId, version) || header.time > now + AHEAD_MS_MAX) return null;
   const isWhole = body === null ? isErasing(header, now) : isBodyOf(header, body);

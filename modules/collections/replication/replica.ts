@@ -34,6 +34,9 @@ export interface Replica {
   peers(collection: string): readonly Peer[];
   /** The member of an account, if that key can or could sign for it alone. */
   memberOfSigner(account: Address, key: PublicKey): MemberId | null;
+  hasFolders(collection: string): boolean;
+  /** Whether the account is or was a confirmed one of the member. This never becomes false again. */
+  hasBelongedTo(account: Address, member: MemberId): boolean;
   /** A version has become durable. */
   stored(id: Hash, header: Header): void;
 }

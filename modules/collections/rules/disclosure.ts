@@ -1,11 +1,13 @@
 /** What the rules of other modules, and contracts, can find out about collections: anchors, and values that are shown to them. */
 import { type Context, weigh } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { hasBelongedTo } from '../../../ledger/system/members/confirmation.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { type Anchor, anchors } from './collection.ts';
+import { folderOf, hasFolders } from './folders.ts';
 import { version as codec, type Header, idOf, isBodyOf, valueIn } from './version.ts';
 
 /** For decoding a version, which has at most 1.3 kB, and for its id. */
@@ -34,6 +36,13 @@ export function anchorByAuthor(state: StateReader, { author, collection }: Heade
   return anchor?.collection === collection ? anchor : null;
 }
 
+/** An anchor does not show its key, so an account can anchor a version that no replica would take. */
+function isInForeignFolder(state: StateReader, { collection, account, member }: Anchor, key: string): boolean {
+  const folder = folderOf(key);
+  if (folder === null || !hasFolders(state, collection)) return false;
+  return folder !== member || !hasBelongedTo(state, account, member);
+}
+
 /** The same as {@link disclosed}, with the id of the version, for a caller that has a meter of its own. */
 export function checkDisclosure(
   { state, chainId }: Pick<Context, 'state' | 'chainId'>,
@@ -47,15 +56,15 @@ export function checkDisclosure(
   if (header.kind !== 'value') return null;
   const id = idOf(chainId, header);
   const anchor = anchorByAuthor(state, header, id);
-  if (anchor === null) return null;
+  if (anchor === null || isInForeignFolder(state, anchor, header.key)) return null;
   charge(Math.floor(body.length / HASHED_BYTES_PER_WEIGHT));
   return isBodyOf(header, body) ? { id, shown: { ...anchor, key: header.key, value: valueIn(body) } } : null;
 }
 
 /**
- * Returns null unless `version` is a value that its author has anchored, and `body` is its body. The key and the
- * signature in `version` are not checked, because the author has signed the anchor. So other bytes can have the same
- * result: never tell disclosures apart by `version`.
+ * Returns null unless `version` is a value that its author may write and has anchored, and `body` is its body. The
+ * public key and the signature in `version` are not checked, because the author has signed the anchor. So other bytes
+ * can have the same result: never tell disclosures apart by `version`.
  */
 export const disclosed = (context: Pick<Context, 'state' | 'chainId'>, version: Bytes, body: Bytes): Disclosed | null =>
   checkDisclosure(context, { version, body }, weight => weigh(context, weight))?.shown ?? null;

@@ -1,5 +1,5 @@
 import { type Context, done, operation, refuse } from '../../../ledger/module/operation.ts';
-import { COLLECTIONS_SINCE, CONFIRMATIONS_KEPT } from '../../../ledger/rules-version.ts';
+import { COLLECTIONS_SINCE, CONFIRMATIONS_KEPT, MEMBER_FOLDERS } from '../../../ledger/rules-version.ts';
 import { founding, unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { members as memberRecords } from '../../../ledger/system/members/member.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
@@ -17,6 +17,7 @@ import {
   memberships,
   quorumSize,
 } from './collection.ts';
+import { withFolders } from './folders.ts';
 
 /** The nodes of its members compare each collection again and again. */
 const CREATED_MAX = 256;
@@ -62,6 +63,18 @@ export const create = operation({
     collections.set(state, { members, writeQuorum, readQuorum, epoch: 0 }, name);
     for (const member of members) setMembership(context, name, member, true);
     return done;
+  },
+});
+
+/** Creates a collection in which only the accounts of a member write the keys that begin with its id and a slash. */
+export const createWithFolders: typeof create = operation({
+  ...create,
+  kind: 'collections.createWithFolders',
+  since: MEMBER_FOLDERS,
+  apply(context, payload) {
+    const outcome = create.apply(context, payload);
+    if (outcome.ok) withFolders.set(context.state, true, payload.name);
+    return outcome;
   },
 });
 

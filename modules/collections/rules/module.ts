@@ -1,15 +1,17 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import { anchor } from './anchor.ts';
 import { anchors, consents, createdCounts, formerMembers, memberships, collections as records } from './collection.ts';
-import { consent, create } from './membership.ts';
+import { withFolders } from './folders.ts';
+import { consent, create, createWithFolders } from './membership.ts';
 
 /** The members of private collections, and hashes of what is in them. */
 export const collections = ledgerModule({
   name: 'collections',
   uses: ['members', 'tokens'],
-  operations: [create, consent, anchor],
+  operations: [create, consent, anchor, createWithFolders],
   state: {
     'collections/collection/<name>': { entry: records, text: 'A collection. `epoch` counts changes of its members.' },
+    'collections/folders/<name>': { entry: withFolders, text: 'Since version 7: the collection has member folders.' },
     'collections/member/<member>/<name>': { entry: memberships, text: 'Index of the collections of a member.' },
     'collections/former/<name>/<member>': {
       entry: formerMembers,

@@ -123,6 +123,11 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     { name: 'prices', members: ['org0'], writeQuorum: 'one', readQuorum: 'one' },
     /^Private collection prices of /,
   ],
+  [
+    'collections.createWithFolders',
+    { name: 'prices', members: ['org0'], writeQuorum: 'one', readQuorum: 'one' },
+    /^Private collection prices of .*, with member folders$/,
+  ],
   ['collections.consent', { name: 'prices', member: 'org1', joins: true }, /joins the private collection prices$/],
   ['collections.anchor', { name: 'prices', version: '5a'.repeat(32) }, /^Anchor of the version 5a/],
   [

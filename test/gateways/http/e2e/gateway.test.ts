@@ -215,6 +215,14 @@ it('calls contracts by the names of their functions', async () => {
   });
 });
 
+it('writes only in the folder of its member', async () => {
+  await quorate('collection', 'create', 'offers', '--members', 'org0', '--member-folders', '--wallet', 'org0');
+  const put = (key: string) =>
+    call(`/v1/collections/offers/value?key=${key}`, { method: 'PUT', key, body: { value: '' } });
+  expect((await put('org0/juice')).status).toBe(200);
+  expect((await put('org1/juice')).json).toMatchObject({ status: 403, code: 'NOT_YOUR_FOLDER' });
+});
+
 it('writes a private value once, and nothing of it to the ledger', async () => {
   await quorate('collection', 'create', 'prices', '--members', 'org0', '--wallet', 'org0');
   const path = '/v1/collections/prices/value?key=juice';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { sha256Hex } from '#crypto';
@@ -169,6 +169,29 @@ it('serves an account that an administrator has added to a member only once that
   const { nodeKey } = nodes.find(({ member }: { member: string }) => member === 'org1');
   await quorate('collection', 'confirm', nodeKey, ...as('org1'));
   expect(await quorate('members', 'nodes')).toEqual({ nodes });
+});
+
+it('gives each member a folder, also for documents, and shows that', async () => {
+  await quorate('collection', 'create', 'offers', '--members', 'org0,org1', '--member-folders', ...as('org0'));
+  const show = ['collection', 'show', 'offers', '--rpc', network.urls[1]!];
+  await eventually('both know it', async () => /member folders +yes/.test((await runCommand(show)).stdout));
+  expect((await runCommand(line('collection', 'list'))).stdout).toMatch(/^offers .* yes\nprices .* no$/m);
+  const pageOf = async (path: string) => (await fetch(new URL(path, network.urls[0]))).text();
+  expect(await pageOf('/collection/offers')).toContain('Each member its own folder');
+  expect(await pageOf('/collections')).toContain('with member folders');
+
+  await quorate('collection', 'put', 'offers', 'org1/juice', '1.80', ...as('org1'));
+  const refused = await runCommand(line('collection', 'purge', 'offers', 'org1/juice', ...as('org0')));
+  expect(refused.stderr).toMatch(/NOT_YOUR_FOLDER: .*begins with org0\//);
+
+  const doc = (verb: string, ...args: string[]) => ['doc', verb, 'offers', 'org1/terms', ...args];
+  await quorate(...doc('set', 'days', '30', '--wallet', 'org1'));
+  for (const wallet of ['org1', 'org0']) await quorate(...doc('sync', ...as(wallet)));
+  await quorate(...doc('set', 'days', '90', '--wallet', 'org0'));
+  const { stderr } = await runCommand(line(...doc('sync', ...as('org0'))));
+  rmSync(/NOT_YOUR_FOLDER: .* delete (\S+) and sync again/.exec(stderr)![1]!);
+  await quorate(...doc('sync', ...as('org0')));
+  expect(await quorate(...doc('show', '--wallet', 'org0'))).toMatchObject({ content: { days: '30' }, unsent: 0 });
 });
 
 it('runs the examples of the README', () => {

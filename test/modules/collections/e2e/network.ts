@@ -13,7 +13,7 @@ import { createTestNetwork, startAll, waitForSameHead } from '../../../e2e/netwo
 import { newKey } from '../../../support/funded-network.ts';
 
 /** The collection `prices` has the first two members. */
-export async function startCollection(context: TestContext, validators: number) {
+export async function startCollection(context: TestContext, validators: number, creating = create) {
   const keys = Array.from({ length: validators }, newKey);
   const accounts = keys.map(key => ({ keys: [publicKeyOf(key)], roles: ['submit', 'manage'] }) as const);
   const network = await createTestNetwork(context, {
@@ -29,7 +29,7 @@ export async function startCollection(context: TestContext, validators: number) 
     await waitForSameHead(nodes);
   }
   const members = ['org0', 'org1'] as MemberId[];
-  await send(0, operationOf(create, { name: 'prices', members, writeQuorum: 'majority', readQuorum: 'majority' }));
+  await send(0, operationOf(creating, { name: 'prices', members, writeQuorum: 'majority', readQuorum: 'majority' }));
   const clientOf = (member: number, ...at: number[]) =>
     collectionClient('prices', signers[member]!, { urls: (at.length > 0 ? at : [member]).map(i => nodes[i]!.url) });
   return { ...network, signers, send, clientOf };

@@ -8,7 +8,8 @@ import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { anchor } from '../../../../modules/collections/rules/anchor.ts';
 import { collections } from '../../../../modules/collections/rules/collection.ts';
-import { consent, create } from '../../../../modules/collections/rules/membership.ts';
+import { hasFolders } from '../../../../modules/collections/rules/folders.ts';
+import { consent, create, createWithFolders } from '../../../../modules/collections/rules/membership.ts';
 import {
   alice,
   applyTransactions,
@@ -38,8 +39,8 @@ function start(rulesVersion?: number) {
   return ledger;
 }
 
-const creating = (members: string, name = 'prices', writeQuorum = 'majority') =>
-  op(create, { name, members: members.split(',').map(member), writeQuorum, readQuorum: 'one' });
+const creating = (members: string, name = 'prices', writeQuorum = 'majority', how = create) =>
+  op(how, { name, members: members.split(',').map(member), writeQuorum, readQuorum: 'one' });
 const adding = (id: string, name = 'prices') => op(consent, { name, member: member(id), joins: true });
 const removing = (id: string) => op(consent, { name: 'prices', member: member(id), joins: false });
 
@@ -59,6 +60,32 @@ describe('collections.create', () => {
     for (const group of 'abcd')
       expect(send(alice, ...Array.from({ length: 64 }, (_, i) => creating('org0', `${group}${i}`)))).toBe('ok');
     expect([send(alice, creating('org0')), send(bob, creating('org0,org1'))]).toEqual(['TOO_MANY_COLLECTIONS', 'ok']);
+  });
+});
+
+describe('collections.createWithFolders', () => {
+  const withFolders = (members: string, name = 'prices', quorum = 'one') =>
+    creating(members, name, quorum, createWithFolders);
+
+  it('creates a collection that keeps its folders when its members change', () => {
+    const ledger = start();
+    expect(ledger.send(alice, withFolders('org0'), adding('org1'))).toBe('ok');
+    expect([ledger.members(), hasFolders(ledger.state.tree, 'prices')]).toEqual(['org0,org1', true]);
+  });
+
+  it('refuses what collections.create does, and gives no folders to a collection that exists', () => {
+    const ledger = start();
+    expect(ledger.send(clerk, withFolders('org2'))).toBe('NOT_AUTHORISED');
+    expect(ledger.send(alice, withFolders('org1'))).toBe('NOT_IN_COLLECTION');
+    expect(ledger.send(alice, withFolders('nobody,org0'))).toBe('UNKNOWN_MEMBER');
+    expect(ledger.send(alice, withFolders('org0', 'prices', '2'))).toBe('QUORUM_TOO_LARGE');
+    ledger.send(alice, creating('org0'));
+    expect(ledger.send(alice, withFolders('org0'))).toBe('COLLECTION_EXISTS');
+    expect(hasFolders(ledger.state.tree, 'prices')).toBe(false);
+  });
+
+  it('does not exist under version 6', () => {
+    expect(() => start(6).send(alice, withFolders('org0'))).toThrow('UNKNOWN_OPERATION');
   });
 });
 

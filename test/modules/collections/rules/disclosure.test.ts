@@ -2,10 +2,12 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { AccessLimitError } from '../../../../ledger/state/meter.ts';
 import { Overlay } from '../../../../ledger/state/overlay.ts';
+import { addAccount } from '../../../../ledger/system/members/add-account.ts';
 import { concatBytes, EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { anchorOf, type Disclosure, disclosed } from '../../../../modules/collections/rules/disclosure.ts';
+import { createWithFolders } from '../../../../modules/collections/rules/membership.ts';
 import { isKey } from '../../../../modules/collections/rules/version.ts';
 import {
   alice,
@@ -13,7 +15,10 @@ import {
   bob,
   CHAIN_ID,
   createTestLedger,
+  member,
+  op,
   type TestAccount,
+  testAccount,
   transaction,
   verdict,
 } from '../../../unit/ledger/fixtures.ts';
@@ -52,6 +57,24 @@ it('shows nothing that is anchored in another collection, or is no value', () =>
   const others = [bidOf(bob, '{}', { kind: 'state' }), bidOf(bob, '', { kind: 'changes' })];
   send(bob, anchoring(misplaced, 'other'), ...others.map(each => anchoring(each)));
   expect([misplaced, ...others].map(each => open(each))).toEqual([null, null, null]);
+});
+
+it('shows a value in a folder only if its member has anchored it', () => {
+  const { send, open } = start();
+  const planted = testAccount(1, 20);
+  const holders = { threshold: 1, keys: planted.keys };
+  send(
+    alice,
+    creating('offers', createWithFolders),
+    op(addAccount, { member: member('org1'), holders, roles: ['submit'] }),
+  );
+  function isShown(author: TestAccount, key: string, collection = 'offers'): boolean {
+    const bid = bidOf(author, '1.85', { collection, key });
+    send(author, anchoring(bid, collection));
+    return open(bid) !== null;
+  }
+  expect(['org1/a', 'a', 'org0/a', '/a'].map(key => isShown(bob, key))).toEqual([true, true, false, false]);
+  expect([isShown(planted, 'org1/a'), isShown(bob, 'org0/a', 'bids')]).toEqual([false, true]);
 });
 
 it('shows nothing else for changed bytes, and never throws', async () => {

@@ -3,7 +3,7 @@ import { utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { compareOnce } from '../../../../modules/collections/replication/anti-entropy.ts';
 import { eraseDue } from '../../../../modules/collections/replication/erasure.ts';
-import { answer, check } from '../../../../modules/collections/replication/exchange.ts';
+import { accept, answer, check } from '../../../../modules/collections/replication/exchange.ts';
 import { leave } from '../../../../modules/collections/replication/leaving.ts';
 import {
   currentOf,
@@ -13,6 +13,7 @@ import {
   type Page,
 } from '../../../../modules/collections/replication/queries.ts';
 import { read, readAll, SIBLINGS_MAX, write } from '../../../../modules/collections/replication/quorum.ts';
+import { versionAt } from '../../../../modules/collections/replication/store.ts';
 import { CONTEXT_DOTS_MAX, contextOf, type Header } from '../../../../modules/collections/rules/version.ts';
 import { sized } from '../../../support/long.ts';
 import { type Counts, runTrial } from './trial.ts';
@@ -173,6 +174,42 @@ it('erases the copy of a member that has left, but never the last one', () => {
   round();
   world.finish(node, eraseDue(node.replica));
   expect([...node.disk.keys()]).toEqual([]);
+});
+
+it('takes nothing in a folder from a peer that is not of its member, however it is sent', () => {
+  const { world, node, other, put } = quietWorld();
+  world.hasFolders = true;
+  put({ key: 'org0/k' });
+  world.runFor(1_000);
+  const siblings = () => world.finish(node, currentOf(node.replica, NAME, 'org0/k')).siblings;
+  const before = siblings();
+  const context = contextOf(before.map(({ version }) => version.header));
+  const body = utf8('y'.repeat(40));
+  const own = { key: 'org0/k', time: world.now, session: new Uint8Array(8), context };
+  const foreign = [
+    world.sign(other, own, body),
+    world.sign(other, { ...own, erasesAt: world.now + 1 }, body),
+    world.sign(other, own),
+    world.sign(other, { ...own, key: 'org5/k' }, body),
+    world.sign(other, { ...own, key: 'Org0/k' }, body),
+    world.sign(other, { ...own, key: 'org0/purged', erasesAt: 0 }),
+  ];
+  const allowed = ['org1/k', 'k'].map(key => world.sign(other, { ...own, key }, body));
+  const all = [...foreign, ...allowed];
+  world.finish(
+    other,
+    accept(
+      other.replica,
+      all.map(each => ({ ...each, payer: node.member })),
+    ),
+  );
+  const ids = all.map(({ id }) => id);
+  world.finish(node, answer(node.replica, other.key, { type: 'offer', collection: NAME, ids }));
+  expect(world.finish(node, read(node.replica, NAME, 'org0/k', 2)).members).toEqual(['org0']);
+  // A round that fetches nothing is not repeated at once.
+  expect(world.finish(node, compareOnce(node.replica, NAME))).toBe(false);
+  expect(all.filter(({ id }) => versionAt(node.replica.store, NAME, id) !== null)).toEqual(allowed);
+  expect(siblings()).toEqual(before);
 });
 
 it('tells only a former member which versions it keeps', () => {

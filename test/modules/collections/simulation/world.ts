@@ -62,6 +62,7 @@ export class World {
   readonly signed = new Map<Hash, Signed>();
   /** The members that have left the collection. */
   readonly former = new Set<MemberId>();
+  hasFolders = false;
   now = START;
   lossPercent = 0;
   #events: { readonly at: number; readonly run: () => void }[] = [];
@@ -87,6 +88,8 @@ export class World {
         peers: () => all.filter(other => other !== node),
         memberOfSigner: (account, key) =>
           IDENTITIES.find(each => each.account === account && each.key === key)?.member ?? null,
+        hasFolders: () => this.hasFolders,
+        hasBelongedTo: (account, member) => IDENTITIES.some(each => each.account === account && each.member === member),
         stored() {},
       };
       const node: SimulatedNode = {
