@@ -6,8 +6,8 @@
 import type { Command, Option, OptionValues } from 'commander';
 import type { KnownTransaction, ReceiptEvent } from '../client/api.ts';
 import type { Rpc } from '../client/rpc/rpc.ts';
-import { moduleNameOf } from '../client/text/meanings.ts';
 import type { Entry } from '../ledger/module/entry.ts';
+import { moduleNameOf } from '../ledger/module/installed.ts';
 import type { VerifiedProof } from '../ledger/proof/verdict.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Fault } from '../ledger/types/errors.ts';

@@ -4,8 +4,10 @@
  */
 
 export { isLoopback } from '../node/home/config.ts';
+export { makeDirectory } from '../node/home/directory.ts';
 export { stateFileOf } from '../node/home/imported-state.ts';
 export { openKey } from '../node/home/keys.ts';
+export { checkDirectoryOwner } from '../node/home/owner.ts';
 export { replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
 export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';

@@ -444,7 +444,10 @@ export interface ParameterValue {
   readonly value: number;
 }
 
-/** A proposed change of the validators, administrators, rules, ether, parameters or engine, and its votes. */
+/**
+ * A proposed change of the validators, administrators, rules, ether, parameters, engine or a module, and
+ * its votes.
+ */
 export interface ProposalState {
   readonly id: Hash;
   readonly change:
@@ -461,7 +464,15 @@ export interface ProposalState {
         /** The first height with the values; 0 for the one after the deciding vote. */
         readonly from: number;
       }
-    | { readonly type: 'engine'; readonly engine: 'raft' | 'paxos' | 'pbft' };
+    | { readonly type: 'engine'; readonly engine: 'raft' | 'paxos' | 'pbft' }
+    | {
+        readonly type: 'module';
+        readonly name: string;
+        /** SHA-256 of its bundle. */
+        readonly hash: Hash;
+        /** The first height that runs it; 0 for the one after the deciding vote. */
+        readonly from: number;
+      };
   readonly proposer: string;
   readonly until: string;
   /** The members that voted for it. */
@@ -1172,6 +1183,8 @@ export interface Collection {
   readonly members: readonly string[];
   readonly writeQuorum: string;
   readonly readQuorum: string;
+  /** Whether only a member writes the keys that begin with its id and a slash. */
+  readonly memberFolders: boolean;
 }
 
 /**
@@ -1193,7 +1206,7 @@ export interface CollectionAnchor {
  */
 export interface PrivateVersion {
   readonly signed: string;
-  /** Of its author. */
+  /** Of its author; in a member folder, the member of that. */
   readonly member: string;
   readonly isErased: boolean;
   /** null if it has more than 16 KiB, or is erased or not asked for. */
@@ -1229,6 +1242,82 @@ export interface DistributedTransaction {
   readonly outcome: ('committed' | 'aborted') | null;
   /** The transaction that set the outcome. */
   readonly decidedBy: TransactionId | null;
+}
+
+/** A bundle that the validators have admitted. */
+export interface ModuleVersion {
+  /** Counts the versions of its module, from 1. */
+  readonly version: number;
+  /** SHA-256 of the bundle. */
+  readonly hash: Hash;
+  /** The first height that runs it. */
+  readonly from: number;
+  /** Whether the node that answers has it. */
+  readonly isInstalled: boolean;
+}
+
+/** What a version of an installed module declares. */
+export interface ModuleDeclarations {
+  readonly name: string;
+  readonly text: string;
+  readonly operations: readonly {
+    readonly kind: string;
+    readonly text: string;
+    /** A type, as modules/installed/SPEC.md describes it. */
+    readonly payload: unknown;
+    /** Whether it takes effect only once several members have sent it. */
+    readonly hasSigners: boolean;
+  }[];
+  readonly queries: readonly {
+    readonly name: string;
+    readonly text: string;
+    /** A type, as modules/installed/SPEC.md describes it. */
+    readonly params: unknown;
+    /** A type, as modules/installed/SPEC.md describes it. */
+    readonly result: unknown;
+  }[];
+  readonly state: readonly {
+    /** The form of its keys. */
+    readonly key: string;
+    readonly text: string;
+    /** A type, as modules/installed/SPEC.md describes it. */
+    readonly value: unknown;
+    /** The types that its migrations read, the oldest first. */
+    readonly earlier: readonly unknown[];
+    readonly isListed: boolean;
+  }[];
+  /** By kind, the type of each attribute. */
+  readonly events: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  /** A sentence for each code. */
+  readonly refusals: Readonly<Record<string, string>>;
+  readonly tables: readonly {
+    readonly name: string;
+    readonly text: string;
+    readonly key: readonly string[];
+    readonly events: readonly string[];
+    readonly deletedBy: readonly string[];
+  }[];
+}
+
+/** A module that operators install. */
+export interface InstalledModule {
+  readonly name: string;
+  /** The version that the next block runs; null while the first waits. */
+  readonly active: ModuleVersion | null;
+  /** A version that waits for its height. */
+  readonly scheduled: ModuleVersion | null;
+  /** Of the active version; null if there is none, or the node lacks it. */
+  readonly declarations: ModuleDeclarations | null;
+}
+
+/** What a validator says about a bundle. */
+export interface ModuleInstallation {
+  readonly key: string;
+  readonly name: string;
+  readonly member: string;
+  readonly power: number;
+  /** Null if it is not connected to this node, or does not answer. */
+  readonly isInstalled: boolean | null;
 }
 
 /** The transactions that wait on a node. */
@@ -2597,6 +2686,72 @@ export interface Methods {
       consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<DistributedTransaction>
+  >;
+  /** Lists the installed modules that the validators have admitted, by name, with their declarations. */
+  readonly module_list: Method<
+    {
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<InstalledModule>
+  >;
+  /** Returns an installed module with every version that it has had. */
+  readonly module_get: Method<
+    {
+      name: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    InstalledModule & {
+      /** The oldest first. */
+      readonly versions: readonly ModuleVersion[];
+    }
+  >;
+  /** Returns a bundle that the operator of this node has installed, whether or not it is admitted. */
+  readonly module_getBundle: Method<
+    {
+      hash: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    {
+      /** Its text. Compare the SHA-256 of its UTF-8 with `hash`. */
+      readonly bundle: string;
+      readonly declarations: ModuleDeclarations;
+    }
+  >;
+  /**
+   * Asks each validator whether it has installed a bundle. It waits three seconds for those that do not
+   * answer.
+   */
+  readonly module_pollInstallations: Method<
+    {
+      hash: string;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    { readonly validators: readonly ModuleInstallation[] }
+  >;
+  /** Answers a query of an installed module, from the state after a recent block. */
+  readonly module_query: Method<
+    {
+      query: string;
+      /** As the query declares them; none by default. */
+      params?: unknown;
+      /**
+       * Reads the state after this block, one of the last 128, instead of the newest. `PRUNED` means that this
+       * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
+       */
+      height?: number;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    {
+      readonly result: unknown;
+      readonly height: number;
+      /** The keys of the state that the query has read. */
+      readonly keys: readonly string[];
+    }
   >;
   /** Returns how many transactions wait on this node for a block, and how many can. */
   readonly mempool_getStatus: Method<None, PoolStatus>;

@@ -9,6 +9,7 @@ import { hasReserveLeft, mayUseReserve } from './budget/reserve.ts';
 import { DailyUse, nextDayAt } from './budget/use.ts';
 import { configAfter, type Voted } from './chain-config.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
+import { installedPayload, type ModuleHost, moduleNameOf } from './module/installed.ts';
 import type { LedgerModule } from './module/module.ts';
 import type { ChainConfig, Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
 import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
@@ -20,6 +21,7 @@ import type { Address } from './types/address.ts';
 import { decodeInPlace } from './types/codec.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { ChainId, MemberId, Millis, TransactionId } from './types/ids.ts';
+import type { JsonObject } from './types/json-value.ts';
 import type { Succession } from './types/succession.ts';
 import { type IdentifiedTransaction, type Operation, summaryOf, type TransactionSummary } from './types/transaction.ts';
 
@@ -33,6 +35,7 @@ export interface Rules extends ChainConfig {
   /** By kind. */
   readonly operations: ReadonlyMap<string, OperationDefinition>;
   readonly modules: readonly LedgerModule[];
+  readonly host: ModuleHost;
   readonly chainId: ChainId;
   readonly successions: readonly Succession[];
 }
@@ -120,7 +123,8 @@ export function checkForm(
 ): Form {
   const summary = summaryOf(transaction);
   if (summary.chainId !== rules.chainId) return refusal('WRONG_CHAIN', summary.chainId);
-  return checkSize(configAfter(rules, context).limits, transaction) ?? decodeOperations(rules, summary.operations);
+  const tooLarge = checkSize(configAfter(rules, context).limits, transaction);
+  return tooLarge ?? decodeOperations(rules, context.voted, summary.operations);
 }
 
 /** Refuses, in this order: TRANSACTION_TOO_LARGE, TOO_MANY_OPERATIONS. Returns null if it is within the limits. */
@@ -134,11 +138,26 @@ export function checkSize(
   return operationCount > limits.operationsMax ? refusal('TOO_MANY_OPERATIONS', operationCount) : null;
 }
 
-function decodeOperations(rules: Rules, operations: readonly Operation[]): Form {
+/**
+ * Only its execution needs the code of an installed module. So no upgrade makes a waiting transaction malformed, and no
+ * such code runs outside the meter.
+ */
+function installedOperation({ host }: Rules, { modules }: Voted, kind: string): OperationDefinition | undefined {
+  const name = moduleNameOf(kind);
+  const version = modules.find(each => each.name === name);
+  if (version === undefined) return undefined;
+  return {
+    kind,
+    schema: installedPayload,
+    apply: (context, payload) => host(version).apply(context, kind, payload as JsonObject),
+  };
+}
+
+function decodeOperations(rules: Rules, voted: Voted, operations: readonly Operation[]): Form {
   const decoded = new Array<DecodedOperation>(operations.length);
   for (let i = 0; i < operations.length; i++) {
     const each = operations[i]!;
-    const operation = rules.operations.get(each.kind);
+    const operation = rules.operations.get(each.kind) ?? installedOperation(rules, voted, each.kind);
     if (operation === undefined) return refusal('UNKNOWN_OPERATION', each.kind);
     const payload = decodeInPlace(operation.schema, each.payload);
     if (!payload.ok) {

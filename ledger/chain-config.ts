@@ -1,23 +1,27 @@
 /** The engine and the parameters that are in force: those of genesis, as votes have changed them. */
 
+import type { ModuleVersion } from './module/installed.ts';
 import type { ChainConfig } from './module/operation.ts';
 import type { StateReader } from './state/overlay.ts';
+import { activeModules } from './system/validators/module-change.ts';
 import { epochs, type ParameterValue, votedValues } from './system/validators/voted.ts';
 import type { Epoch } from './types/epoch.ts';
 
-/** What a state says about the {@link ChainConfig}. */
+/** What a state says about the {@link ChainConfig}, and about installed modules. */
 export interface Voted {
   readonly values: readonly ParameterValue[];
   /** In ascending order. */
   readonly epochs: readonly Epoch[];
+  readonly modules: readonly ModuleVersion[];
 }
 
 export const votedIn = (state: StateReader): Voted => ({
   values: votedValues.get(state) ?? [],
   epochs: epochs.get(state) ?? [],
+  modules: activeModules.get(state) ?? [],
 });
 
-export const VOTED_PATHS: readonly string[] = [votedValues.path(), epochs.path()];
+export const VOTED_PATHS: readonly string[] = [votedValues.path(), epochs.path(), activeModules.path()];
 
 /** The epoch of the height above a state. */
 export const epochOf = ({ voted }: { readonly voted: Voted }): Epoch | null => voted.epochs.at(-1) ?? null;

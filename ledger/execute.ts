@@ -142,10 +142,12 @@ export class BlockExecution {
   #weight = 0;
 
   /**
-   * `time` must be later than the parent's. Throws RULES_TOO_NEW if this release does not know the rules of the block.
+   * `time` must be later than the parent's. Throws RULES_TOO_NEW if this release does not know the rules of the block,
+   * and MODULE_NOT_INSTALLED if the node lacks one of its modules.
    */
   constructor(rules: Rules, parent: BlockState, time: Millis, successors: readonly Successor[] = NOBODY) {
     unwrap(checkRulesKnown(parent.rulesVersion, rules.versionMax));
+    for (const version of parent.voted.modules) rules.host(version);
     this.#rules = rules;
     this.#config = configAfter(rules, parent);
     this.#height = parent.header.height + 1;

@@ -100,6 +100,8 @@ export const SOURCES_SINCE = 7;
 export const SIGNATURES_COFACTORED = 7;
 /** Votes change the parameters and the engine: `validators.proposeParameters` and `validators.proposeEngine`. */
 export const CONFIG_VOTED = 7;
+/** Votes admit modules that operators install: `validators.proposeModule`. */
+export const MODULES_INSTALLED = 7;
 /** Each member has a budget of bytes for a day. */
 export const BYTES_BUDGETED = 7;
 /** Contracts can read the anchors of collections, and check disclosed values. */

@@ -5,7 +5,7 @@ import { retainHiddenClass } from './types/support/hidden-class.ts';
 retainHiddenClass(
   new BlockExecution(
     { versionMax: 1, modules: [] } as never,
-    { header: {}, dedupWindow: {}, rulesVersion: 1, voted: { values: [], epochs: [] } } as never,
+    { header: {}, dedupWindow: {}, rulesVersion: 1, voted: { values: [], epochs: [], modules: [] } } as never,
     0,
   ),
 );

@@ -4,6 +4,7 @@ import { commitApi } from './commit/api.ts';
 import { coordinationApi } from './coordination/api.ts';
 import { dealsApi } from './deals/api.ts';
 import { evmApi } from './evm/api/index.ts';
+import { installedApi } from './installed/api/index.ts';
 import { kvApi } from './kv/api/index.ts';
 import { membersApi } from './members/api.ts';
 import { sourcesApi } from './sources/api/index.ts';
@@ -26,4 +27,5 @@ export const MODULE_APIS: readonly ModuleApi[] = [
   collectionsApi,
   coordinationApi,
   commitApi,
+  installedApi,
 ];

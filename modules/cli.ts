@@ -9,6 +9,7 @@ import { coordinationCli } from './coordination/cli/module.ts';
 import { gatewayCli } from './coordination/gateway/command.ts';
 import { dealsCli } from './deals/cli/module.ts';
 import { evmCli } from './evm/cli/module.ts';
+import { installedCli } from './installed/cli/module.ts';
 import { kvCli } from './kv/cli/module.ts';
 import { membersCli } from './members/cli/module.ts';
 import { sourcesCli } from './sources/cli/module.ts';
@@ -21,6 +22,7 @@ import { validatorsCli } from './validators/cli/module.ts';
 export const MODULE_CLIS: readonly ModuleCli[] = [
   exportCli,
   validatorsCli,
+  installedCli,
   membersCli,
   tokensCli,
   stakingCli,

@@ -1,8 +1,10 @@
 /** The list of the modules' rules, and look-ups in what they declare. */
 
 import { concernsValidity } from '../ledger/admission.ts';
+import { installedPayload, isOfInstalledModule } from '../ledger/module/installed.ts';
 import {
   COMMON_REFUSALS,
+  INSTALLED_REFUSALS,
   type LedgerModule,
   operationsByKind,
   type RefusalDefinition,
@@ -12,6 +14,7 @@ import { members } from '../ledger/system/members/module.ts';
 import { staking } from '../ledger/system/staking/module.ts';
 import { tokens } from '../ledger/system/tokens/module.ts';
 import { validators } from '../ledger/system/validators/module.ts';
+import type { Codec } from '../ledger/types/codec.ts';
 import { collections } from './collections/rules/module.ts';
 import { commit } from './commit/rules/module.ts';
 import { coordination } from './coordination/rules/module.ts';
@@ -37,11 +40,16 @@ export const MODULES: readonly LedgerModule[] = [
 ];
 
 const operations = operationsByKind(MODULES);
-const refusals = new Map([...MODULES.map(module => module.refusals), COMMON_REFUSALS].flatMap(Object.entries));
+const refusals = new Map(
+  [...MODULES.map(module => module.refusals), COMMON_REFUSALS, INSTALLED_REFUSALS].flatMap(Object.entries),
+);
 
 export const operationKinds = (): readonly string[] => [...operations.keys()];
 
 export const findOperation = (kind: string): OperationDefinition | null => operations.get(kind) ?? null;
+/** The codec of a payload, also of an installed module. */
+export const findSchema = (kind: string): Codec<unknown> | undefined =>
+  operations.get(kind)?.schema ?? (isOfInstalledModule(kind) ? installedPayload : undefined);
 export const findRefusal = (code: string): RefusalDefinition | null => refusals.get(code) ?? null;
 
 /** Whether the text that the ledger gives with the code of a refusal is a time. */

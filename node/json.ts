@@ -8,19 +8,7 @@ export function toBase64(bytes: Bytes): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
 }
 
-/**
- * Decodes base64. Returns null unless {@link toBase64} would write exactly this text, so that bytes have only one
- * spelling.
- */
-export function fromBase64(text: string): Bytes | null {
-  try {
-    const bytes = Uint8Array.fromBase64(text, { lastChunkHandling: 'strict' });
-    // The decoder skips white space.
-    return Math.ceil(bytes.length / 3) * 4 === text.length ? bytes : null;
-  } catch {
-    return null;
-  }
-}
+export { fromBase64 } from '../ledger/module/json.ts';
 
 /** 9999-12-31T23:59:59.999Z. Later times have no RFC 3339 form, and are shown as this one. */
 const TIME_MAX = 253_402_300_799_999;

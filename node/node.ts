@@ -78,8 +78,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   }));
   const scheduler = createScheduler();
   const services = new Map<string, Service>();
-  await loadModules(MODULE_APIS);
-  const modules = { rules: MODULES, apis: MODULE_APIS };
+  const modules = { rules: await loadModules(MODULES, MODULE_APIS, home.path), apis: MODULE_APIS };
   const context = {
     home,
     modules,

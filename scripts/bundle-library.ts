@@ -15,6 +15,9 @@ export const entryImports = (entries: readonly string[]): Record<string, Record<
     }),
   );
 
+/** Only `quorate/module/testing` needs these, and only under Node. So they are bundled, and no dependencies. */
+const COMPILER = /^(acorn|sucrase|@jridgewell\/|lines-and-columns|ts-interface-checker)/;
+
 const nameOf = (entry: string): string => entry.replaceAll('/', '-');
 
 /** `entries` are paths in `library` without their extension. They share chunks, so that each class exists once. */
@@ -22,7 +25,7 @@ export async function bundleLibrary(library: string, entries: readonly string[])
   const build = await rolldown({
     platform: 'node',
     input: Object.fromEntries(entries.map(entry => [nameOf(entry), join(library, `${entry}.js`)])),
-    external: /^[@a-z](?!:)/,
+    external: id => /^[@a-z](?!:)/.test(id) && !COMPILER.test(id),
   });
   // As deep as client/testing.js, which finds the launcher by a relative path.
   await build.write({ dir: join(library, 'bundle'), format: 'esm', keepNames: true, comments: { jsdoc: false } });

@@ -86,6 +86,11 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     own: start('ledger/types/', 'modules/commit/(rules|protocol)/'),
     packages: /^$/,
   },
+  {
+    files: start('modules/installed/(realm|bundle|testing)/'),
+    own: start('modules/installed/(realm|bundle|testing)/', LIBRARY),
+    packages: /^(#crypto|node:(fs|path|url|vm|util\/types)|acorn|sucrase)$/,
+  },
   { files: start('modules/collections/client/document.ts'), own: start(LIBRARY), packages: /^@automerge\/automerge\// },
   { files: start('client/text/decode-text.ts'), own: start('ledger/types/'), packages: /^@exodus\/bytes\// },
   { files: start('consensus/'), own: start('consensus/', 'ledger/types/'), packages: /^$/ },
@@ -114,6 +119,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
       'client/(vault/\\w+|wallet/(signing-key|vault-reference)).ts',
       'modules/(evm/client/encoded|sources/client/(amounts|questions)).ts',
       'modules/(\\w+/)?(rules|abi|api|indexes|replication|settings|solidity)',
+      'modules/installed/(realm|bundle)/',
     ),
     packages: /./,
   },
@@ -150,7 +156,13 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   },
   {
     files: start('cli/', 'modules/(\\w+/)?(cli|gateway|capture)'),
-    own: start('(cli|gateways|node)/', 'modules/(\\w+/)?(abi|cli|gateway|capture)', 'modules/rules.ts', LIBRARY),
+    own: start(
+      '(cli|gateways|node)/',
+      'modules/(\\w+/)?(abi|cli|gateway|capture)',
+      'modules/installed/(realm|bundle|testing)/',
+      'modules/rules.ts',
+      LIBRARY,
+    ),
     packages: /./,
   },
 ];
@@ -177,6 +189,8 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^@ethereumjs\/(?!rlp)/, file: /^modules\/evm\/machine\/version-6\// },
   { library: /^viem/, file: /^modules\/evm\/(abi\/|cli\/abi\.ts$)/ },
   { library: /^stream-json/, file: /^modules\/evm\/cli\/import\/json-stream\.ts$/ },
+  { library: /^acorn$/, file: /^modules\/installed\/realm\/(instrument|language)\.ts$/ },
+  { library: /^sucrase$/, file: /^modules\/installed\/bundle\/pack\.ts$/ },
   { library: /^saxes$/, file: /^modules\/supply\/capture\/documents\/xml\.ts$/ },
   { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },
   { library: /^negotiator$/, file: /^modules\/supply\/gateway\/http\/negotiation\.ts$/ },
@@ -197,6 +211,9 @@ const exportsOf = (path: string): string[] =>
   );
 
 const IMPORTED_NAMES = /(?:import|export)\s*(?:type\s*)?\{([^}]*)\}|const \{([^}]*)\} = await import/g;
+
+/** It has no rules of its own, and lets those that operators install call these. */
+const INSTALLED = { name: 'installed', uses: ['validators', 'supply', 'collections', 'kv'] };
 
 describe('imports', () => {
   it('has no unused exports', () => {
@@ -243,7 +260,7 @@ describe('imports', () => {
     const moduleOf = (path: string) => /^modules\/(\w+)\//.exec(path)?.[1];
     const isFree = start('modules/\\w+\\.ts', 'client/index.ts', '(modules/\\w+/)?gateways?/', 'cli/demo/');
     for (const path of product.filter(path => !isFree.test(path))) {
-      const own = MODULES.find(({ name }) => name === moduleOf(path));
+      const own = [...MODULES, INSTALLED].find(({ name }) => name === moduleOf(path));
       const allowed = [undefined, own?.name, ...(own?.uses ?? [])];
       for (const imported of importsOf(path))
         expect(allowed, `${path} imports ${imported}`).toContain(moduleOf(imported));

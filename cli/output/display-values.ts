@@ -13,7 +13,7 @@ import { decode } from '../../ledger/types/codec.ts';
 import { isPublicKey } from '../../ledger/types/ids.ts';
 import type { Meaning } from '../../ledger/types/shape.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
-import { concernsTime, findOperation, findRefusal } from '../../modules/rules.ts';
+import { concernsTime, findRefusal, findSchema } from '../../modules/rules.ts';
 import type { Context } from '../context.ts';
 import { type Fields, type ModuleCli, moduleOf } from '../module-cli.ts';
 import { type UnitOf, unitsOfNode } from './units.ts';
@@ -38,7 +38,7 @@ export const NOT_ASKED = 'not known: with --genesis, no node is asked';
  * returned as base64.
  */
 export function fieldsOf({ kind, payload }: Operation, modules: readonly ModuleCli[]): Fields {
-  const schema = findOperation(kind)?.schema;
+  const schema = findSchema(kind);
   const decoded = schema === undefined ? null : decode(schema, payload);
   if (!decoded?.ok || !isFields(decoded.value)) return { kind, payload: toBase64(payload) };
   const encoded = moduleOf(modules, kind)?.encodedFields?.({ kind, payload });

@@ -2,6 +2,7 @@
  * Tells which fields are times or amounts, from what the modules declare. It goes by the name of a field within its
  * module, because what a node returns need not have the shape of any codec.
  */
+import { moduleNameOf } from '../../ledger/module/installed.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
 import { type Meaning, type Shape, shapeOf } from '../../ledger/types/shape.ts';
 import { MODULE_CLIENTS } from '../../modules/client.ts';
@@ -28,9 +29,6 @@ function meaningsOf({ operations, state, events }: LedgerModule): ReadonlyMap<st
 const DECLARED = new Map(MODULES.map(module => [module.name, meaningsOf(module)]));
 
 const HAND_WRITTEN = new Map(MODULE_CLIENTS.flatMap(({ meanings = {} }) => Object.entries(meanings)));
-
-/** The module that an operation, an event or a state key belongs to. */
-export const moduleNameOf = (kindOrKey: string): string => kindOrKey.split(/[./]/, 1)[0]!;
 
 /** `owner` is the kind of the operation or event, or the state key, that has the field. */
 export function meaningOf(field: string, owner: string): Meaning | undefined {

@@ -33,6 +33,7 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["SCHEDULE_FULL","the maximum number of changes wait for their heights; name one of those heights, or none"],
   ["ENGINE_FIXED","a network can move only among raft, paxos and pbft"],
   ["TOO_MANY_EPOCHS","the engine was changed the maximum number of times"],
+  ["TOO_MANY_MODULES","the network has the maximum number of installed modules, or of versions of this one"],
   ["ALREADY_VOTED","the member had already voted"],
   ["NOT_VOTED","the member has not voted for the proposal"],
   ["ALREADY_CHANGED","the validators had already changed in this block"],
@@ -202,4 +203,8 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["RECEIPT_TOO_LARGE","the result of the transaction was too large for a receipt"],
   ["TOO_MANY_CHANGES","the transaction made more changes than allowed"],
   ["TOO_MUCH_WORK","the transaction needs more work than allowed, and has to be divided"],
+  ["NO_SUCH_OPERATION","the version of the module that runs has no such operation"],
+  ["BAD_PAYLOAD","a field of the payload is missing, unknown, or not as the version of the module that runs declares it"],
+  ["NOT_A_SIGNER","the operation needs the signatures of other members, or of an account that the member has confirmed"],
+  ["ALREADY_SIGNED","the member has signed this already, and others have to"],
 ]);

@@ -5,7 +5,7 @@ import { type Token, tokens } from '../../ledger/system/tokens/token.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Codec, decode } from '../../ledger/types/codec.ts';
 import { shapeOf } from '../../ledger/types/shape.ts';
-import { findOperation, MODULES } from '../../modules/rules.ts';
+import { findSchema, MODULES } from '../../modules/rules.ts';
 import { printable } from '../html.ts';
 import { capitalize } from '../text.ts';
 import { element } from './element.ts';
@@ -61,7 +61,7 @@ function contentOf(claim: Claim, genesis: Genesis, units: Units): Readonly<Recor
     Transaction: code(claim.id),
     Sender: code(sender),
     Operations: list(operations, ({ kind, payload }) =>
-      titled(kind, decoded(findOperation(kind)?.schema, payload, scopeOf(kind))),
+      titled(kind, decoded(findSchema(kind), payload, scopeOf(kind))),
     ),
     Receipt: list(claim.receipt.events, ({ kind, attributes }) => titled(kind, valuePart(attributes, scopeOf(kind)))),
   };

@@ -1,5 +1,5 @@
 /** The reference of each module, and the sentences for refusals that the client library carries. */
-import { COMMON_REFUSALS, type LedgerModule } from '../../ledger/module/module.ts';
+import { COMMON_REFUSALS, INSTALLED_REFUSALS, type LedgerModule } from '../../ledger/module/module.ts';
 import type { OperationDefinition } from '../../ledger/module/operation.ts';
 import { type Meaning, type Shape, shapeOf } from '../../ledger/types/shape.ts';
 import { MODULES } from '../../modules/rules.ts';
@@ -129,6 +129,8 @@ keys are hex with their type byte. An entry of the state that is an index and a 
     ),
     '## Refusals of every module',
     refusalTable(COMMON_REFUSALS),
+    '## Refusals of every installed module',
+    refusalTable(INSTALLED_REFUSALS),
   ]);
 
 function refusalTexts(): string {
@@ -137,6 +139,7 @@ function refusalTexts(): string {
   const all = new Map([
     ...MODULES.flatMap(({ refusals, reasons = {} }) => [...texts(refusals), ...Object.entries(reasons)]),
     ...texts(COMMON_REFUSALS),
+    ...texts(INSTALLED_REFUSALS),
   ] as [string, string][]);
   return `// Written by \`npm run generate\` from the declarations of the modules.
 // biome-ignore-all format: generated

@@ -7,6 +7,7 @@
 import { sha256Hex } from '#crypto';
 import type { Rules } from '../admission.ts';
 import { accountAddress } from '../crypto/keys.ts';
+import { NO_HOST } from '../module/installed.ts';
 import { type LedgerModule, operationsByKind } from '../module/module.ts';
 import type { ChainConfig, EngineParams, Limits } from '../module/operation.ts';
 import { BYTES_BUDGETED, FIRST_VERSION, PARAMETERS_SINCE, RULES_VERSION_MAX } from '../rules-version.ts';
@@ -351,6 +352,7 @@ export const rulesOf = (value: Genesis, modules: readonly LedgerModule[]): Rules
   versionMax: RULES_VERSION_MAX,
   operations: operationsByKind(modules),
   modules,
+  host: modules.find(module => module.host)?.host ?? NO_HOST,
   successions: value.successions,
   // It is a slice of the genesis file, which takes several times as long to compare with each transaction's.
   chainId: canonicalText(value.chainId),

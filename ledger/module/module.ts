@@ -5,6 +5,7 @@ import type { IdentifiedHeader } from '../types/header.ts';
 import type { Receipt } from '../types/receipt.ts';
 import type { Meaning } from '../types/shape.ts';
 import type { StateEntry } from './entry.ts';
+import type { ModuleHost } from './installed.ts';
 import type { Context, OperationDefinition } from './operation.ts';
 
 export interface LedgerModule {
@@ -15,6 +16,8 @@ export interface LedgerModule {
   readonly operations: readonly OperationDefinition[];
   /** Is called before the transactions of each block. Nothing limits its work, so that must be small. */
   openBlock?(context: BlockContext): OpenBlock | null;
+  /** Runs the modules that operators install. At most one module has it. */
+  readonly host?: ModuleHost;
   /** By the form of their keys, with a `<placeholder>` for each part that varies. */
   readonly state: Readonly<Record<string, StateDefinition>>;
   /** By kind, such as `kv.changed`. */
@@ -78,4 +81,18 @@ export const COMMON_REFUSALS: LedgerModule['refusals'] = {
     concerns: '`⟨n⟩ entries`, the count of all operations up to this one, or `⟨n⟩ bytes`, which this one would write',
   },
   TOO_MUCH_WORK: { text: 'the transaction needs more work than allowed, and has to be divided', concerns: 'nothing' },
+};
+
+/** The refusals that any operation of an installed module can have besides. */
+export const INSTALLED_REFUSALS: LedgerModule['refusals'] = {
+  NO_SUCH_OPERATION: { text: 'the version of the module that runs has no such operation', concerns: 'its kind' },
+  BAD_PAYLOAD: {
+    text: 'a field of the payload is missing, unknown, or not as the version of the module that runs declares it',
+    concerns: 'that field, as a JSON pointer',
+  },
+  NOT_A_SIGNER: {
+    text: 'the operation needs the signatures of other members, or of an account that the member has confirmed',
+    concerns: "the sender's member",
+  },
+  ALREADY_SIGNED: { text: 'the member has signed this already, and others have to', concerns: "the sender's member" },
 };

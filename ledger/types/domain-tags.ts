@@ -16,6 +16,7 @@ export type Tag =
   | 'quorate/validators/1'
   | 'quorate/epoch/1'
   | 'quorate/account/1'
+  | 'quorate/module-account/1'
   | 'quorate/message/1'
   | 'quorate/hello/1'
   | 'quorate/declaration/1'

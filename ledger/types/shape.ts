@@ -69,11 +69,12 @@ export function mapLeaves(shape: Shape, value: unknown, convert: (leaf: unknown,
     case 'union':
       return mapLeaves(shape.variants[(value as { type: string }).type]!.shape, value, convert);
     case 'struct': {
-      const fields = Object.entries(value as object).map(([name, field]) => {
+      const fields: Record<string, unknown> = { ...(value as object) };
+      for (const name in fields) {
         const inner = shape.fields[name];
-        return [name, inner === undefined ? field : mapLeaves(inner, field, convert)];
-      });
-      return Object.fromEntries(fields);
+        if (inner !== undefined) fields[name] = mapLeaves(inner, fields[name], convert);
+      }
+      return fields;
     }
     default:
       return convert(value, shape);

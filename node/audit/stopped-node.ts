@@ -17,11 +17,11 @@ import { openStore, type Store } from '../storage/store.ts';
  * {@link openStore}, and if writing fails meanwhile. `progress` reports a migration.
  */
 export async function withStore<T>(
-  { config, genesis, dataDirectory }: Pick<Home, 'config' | 'genesis' | 'dataDirectory'>,
+  { path, config, genesis, dataDirectory }: Pick<Home, 'path' | 'config' | 'genesis' | 'dataDirectory'>,
   use: (store: Store, cache: StateCache, modules: readonly LedgerModule[]) => Promise<T>,
   progress: Progress = () => {},
 ): Promise<T> {
-  await loadModules(MODULE_APIS);
+  const modules = await loadModules(MODULES, MODULE_APIS, path);
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {});
   const store = await openStore(dataDirectory, {
@@ -33,7 +33,7 @@ export async function withStore<T>(
   try {
     const cache = await openStateCache(dataDirectory, stateCacheMb(config) * MIB, reject);
     try {
-      return await Promise.race([use(store, cache, MODULES), failure]);
+      return await Promise.race([use(store, cache, modules), failure]);
     } finally {
       await cache.close();
     }

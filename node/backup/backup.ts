@@ -28,13 +28,13 @@ const COPIES_MAX = 3;
 /** By then a running node has logged that a block is final, also on a slow disk. */
 const DECISION_LOGGED_MS = 2_500;
 
-type Files = Pick<Home, 'config' | 'genesis' | 'dataDirectory'>;
+type Files = Pick<Home, 'path' | 'config' | 'genesis' | 'dataDirectory'>;
 
 /** Reads a home without its keys, which only a backup with private data needs. */
 function filesOf(home: string): Files {
   const config = loadConfig(join(home, 'config.toml'), process.env);
   const genesis = loadGenesis(join(home, 'genesis.json'));
-  return { config, genesis, dataDirectory: resolve(home, config.storage.directory) };
+  return { path: home, config, genesis, dataDirectory: resolve(home, config.storage.directory) };
 }
 
 /** Throws NO_DATA, BACKUP_EXISTS, BACKUP_FAILED, and the faults of the settings and of the store. */

@@ -21,7 +21,12 @@ import { clientsAllowed, openFilesLimit } from './preflight.ts';
 export function startServices(context: Context, { state }: Ledger, { reader: chain, agreement }: Consensus): void {
   const { home, scheduler, requestFaults, services, onStop } = context;
   const { config, genesis, dataDirectory } = home;
-  const own = { nodeKey: publicKeyOf(home.nodeKey), network: agreement.network, recordError: requestFaults.record };
+  const own = {
+    home: home.path,
+    nodeKey: publicKeyOf(home.nodeKey),
+    network: agreement.network,
+    recordError: requestFaults.record,
+  };
   for (const { name, start } of context.modules.apis) {
     if (start === undefined) continue;
     const service = startService(name, start, { ...own, chain, state, scheduler, config, genesis, dataDirectory });

@@ -4,6 +4,7 @@
  */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { LedgerModule } from '../../ledger/module/module.ts';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
 import type { StateIndex } from '../state/ordered/state-index.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
@@ -25,6 +26,8 @@ export interface ModuleApi {
   readonly name: string;
   /** Loads what its rules need and cannot wait for, such as WebAssembly. No block is executed before. */
   load?(): Promise<void>;
+  /** Rules that depend on the files in the home of a node. */
+  rulesIn?(home: string): LedgerModule;
   /** Must not read from the ports before a call: the reference is generated without a node. */
   methods?(ports: ModuleMethodPorts): readonly Method[];
   /** Starts what runs beside the ledger, with a database and peers of its own. */
@@ -48,7 +51,7 @@ export interface ModuleMethodPorts extends ModulePorts {
   /** For the transactions of another protocol, which come signed by their sender. */
   readonly submitter: Submitter;
   readonly pool: PoolReader;
-  readonly node: Pick<NodeReader, 'peers'>;
+  readonly node: Pick<NodeReader, 'peers' | 'info'>;
   /** What `start` has returned, by the name of the module. */
   readonly services: ReadonlyMap<string, Service>;
   /** For the subscriptions of another protocol: sends the items of a topic from the next block on, each in a frame. */
@@ -81,6 +84,12 @@ export function indexesOf(modules: readonly ModuleApi[]): StoredIndexes & { read
   };
 }
 
-export async function loadModules(apis: readonly ModuleApi[]): Promise<void> {
+/** Returns the rules of the node with this home, once they can run. */
+export async function loadModules(
+  rules: readonly LedgerModule[],
+  apis: readonly ModuleApi[],
+  home: string,
+): Promise<readonly LedgerModule[]> {
   await Promise.all(apis.map(api => api.load?.()));
+  return [...rules, ...apis.flatMap(api => api.rulesIn?.(home) ?? [])];
 }

@@ -5,10 +5,12 @@
 
 import type { Rules } from '../../ledger/admission.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
+import { installedPayload, isOfInstalledModule } from '../../ledger/module/installed.ts';
+import { leafToJson } from '../../ledger/module/json.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode } from '../../ledger/types/codec.ts';
 import type { Header } from '../../ledger/types/header.ts';
-import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
 import { mapLeaves, type Shape, shapeOf } from '../../ledger/types/shape.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
 import { formatTimestamp, toBase64 } from '../json.ts';
@@ -28,12 +30,9 @@ export function presentCertificate(certificate: Certificate): ValueOf<typeof cer
   return { ...rest, signatures: signatures.map(({ index, signature }) => ({ index, signature: toBase64(signature) })) };
 }
 
-function presentLeaf(value: unknown, { type, meaning }: Shape): unknown {
-  if (meaning === 'time') return formatTimestamp(value as Millis);
-  if (type === 'publicKey') return publicKeyText(value as PublicKey);
-  if (typeof value === 'bigint') return value.toString();
-  return value instanceof Uint8Array ? toBase64(value) : value;
-}
+/** Unlike the JSON of modules, it has a form for every time. */
+const presentLeaf = (value: unknown, shape: Shape): unknown =>
+  shape.meaning === 'time' ? formatTimestamp(value as Millis) : leafToJson(value, shape);
 
 /** Converts a value of a codec to JSON. */
 export const presentValue = <T>(codec: Codec<T>, value: T): unknown => mapLeaves(shapeOf(codec), value, presentLeaf);
@@ -42,7 +41,8 @@ export const presentValue = <T>(codec: Codec<T>, value: T): unknown => mapLeaves
 export type KnownOperations = Rules['operations'];
 
 function presentOperation({ kind, payload }: Operation, known: KnownOperations): ValueOf<typeof operationObject> {
-  const schema = known.get(kind)?.schema;
+  const schema: Codec<unknown> | undefined =
+    known.get(kind)?.schema ?? (isOfInstalledModule(kind) ? installedPayload : undefined);
   const decoded = schema && decode(schema, payload);
   return { kind, payload: schema && decoded?.ok ? presentValue(schema, decoded.value) : null };
 }

@@ -22,6 +22,8 @@ interface SharedPorts extends Pick<Reporter, 'recordError'> {
   readonly state: StateReader;
   readonly scheduler: Scheduler;
   readonly nodeKey: PublicKey;
+  /** The path of the node's home. */
+  readonly home: string;
   readonly config: Home['config'];
   readonly genesis: Home['genesis'];
 }

@@ -1,5 +1,6 @@
 /** Parses a body, and refuses what `JSON.parse` would change without a word. */
 import { normaliseUtf8 } from '../../../client/text/decode-text.ts';
+import { pointerTo } from '../../../ledger/module/json.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import {
   isJsonArray,
@@ -9,7 +10,7 @@ import {
   jsonErrorText,
   parseJson,
 } from '../../../ledger/types/json.ts';
-import { invalidAt, Problem, pointerTo } from './problem.ts';
+import { invalidAt, Problem } from './problem.ts';
 
 /** A parsed value takes hundreds of bytes. No body of 1 MiB has as many, and a larger one is a single text. */
 const VALUES_MAX = 1024 * 1024;

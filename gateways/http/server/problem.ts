@@ -59,12 +59,6 @@ export const invalidAt = (pointer: string, what: string, hint: string = SCHEMA_H
 export const invalidParameter = (parameter: string, what: string, hint: string = SCHEMA_HINT): Problem =>
   new Problem(400, { code: 'INVALID_PARAMS', message: `${parameter} ${what}`, hint, data: { parameter } });
 
-/** Without it, an error could be as long as the request. */
-const NAME_LENGTH_MAX = 100;
-
-export const pointerTo = (parent: string, key: unknown): string =>
-  `${parent}/${String(key).slice(0, NAME_LENGTH_MAX).replaceAll('~', '~0').replaceAll('/', '~1')}`;
-
 /** Those of the library, and those that mean something else to a caller who has not signed. */
 const STATUSES: Readonly<Record<string, number>> = {
   CONFLICT: 409,

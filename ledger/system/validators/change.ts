@@ -1,3 +1,4 @@
+import { moduleVersionFields } from '../../module/installed.ts';
 import { type Outcome, refuse } from '../../module/operation.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { address } from '../../types/address.ts';
@@ -10,6 +11,7 @@ import { canVote, lacksNode, memberExists } from '../members/member.ts';
 import { tokenId } from '../tokens/token.ts';
 import { type ActiveSet, findValidator, power, type RegisteredValidator, registeredValidator } from './active-set.ts';
 import { ENGINE_REFUSALS } from './engine-change.ts';
+import { MODULE_REFUSALS } from './module-change.ts';
 import { PARAMETER_REFUSALS } from './parameter-change.ts';
 import { rulesVersionNumber } from './rules.ts';
 import { parameterValues } from './voted.ts';
@@ -37,6 +39,7 @@ export const change = union({
   ether: [6, struct(etherFields)],
   parameters: [7, struct(parameterFields)],
   engine: [8, struct(engineFields)],
+  module: [9, struct(moduleVersionFields)],
 });
 export type Change = TypeOf<typeof change>;
 export type AdministratorChange = Extract<Change, { readonly type: 'administrator' }>;
@@ -60,15 +63,17 @@ export const CHANGE_REFUSALS: readonly string[] = [
   'MOVES_TOO_MUCH_POWER',
   ...PARAMETER_REFUSALS,
   ...ENGINE_REFUSALS,
+  ...MODULE_REFUSALS,
 ];
 
 /**
- * Returns the validator's key, the address of the account, the version of the rules, `ether` and the token, or
- * `network` and what it changes of that.
+ * Returns the validator's key, the address of the account, the version of the rules, `ether` and the token,
+ * `module` and its name, or `network` and what it changes of that.
  */
 export function changeTargets(change: Change): readonly string[] {
   if (change.type === 'administrator') return [change.account];
   if (change.type === 'ether') return [`ether/${change.token}`];
+  if (change.type === 'module') return [`module/${change.name}`];
   if (change.type === 'engine') return ['network/engine'];
   if (change.type === 'parameters') return change.values.map(({ name }) => `network/${name}`);
   return [change.type === 'rules' ? String(change.version) : change.key];
@@ -77,6 +82,7 @@ export function changeTargets(change: Change): readonly string[] {
 /** What the events of a proposal say about it, besides its type. */
 export function changeConcerns(change: Change): string {
   if (change.type === 'engine') return change.engine;
+  if (change.type === 'module') return `${change.name} ${change.hash}`;
   if (change.type === 'parameters') return change.values.map(({ name, value }) => `${name}=${value}`).join(' ');
   return changeTargets(change)[0]!;
 }

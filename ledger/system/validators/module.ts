@@ -1,11 +1,14 @@
-import { ledgerModule } from '../../module/module.ts';
+import { type BlockContext, ledgerModule, type OpenBlock } from '../../module/module.ts';
+import { CONFIG_VOTED, MODULES_INSTALLED } from '../../rules-version.ts';
 import { activeSet, setHistory } from './active-set.ts';
+import { activateModules, activeModules, moduleVersions, scheduledModules } from './module-change.ts';
 import { activateParameters } from './parameter-change.ts';
 import { parameters } from './parameters.ts';
 import { changedAt, openProposals, proposals } from './proposal.ts';
 import { propose } from './propose.ts';
 import { proposeEngine } from './propose-engine.ts';
 import { proposeEther } from './propose-ether.ts';
+import { proposeModule } from './propose-module.ts';
 import { proposeParameters } from './propose-parameters.ts';
 import { proposeReplacement } from './propose-replacement.ts';
 import { adopted, genesisRules } from './rules.ts';
@@ -14,12 +17,32 @@ import { vote } from './vote.ts';
 import { epochs, schedule, votedValues } from './voted.ts';
 import { withdraw } from './withdraw.ts';
 
+function activateScheduled({ state, height, rulesVersion }: BlockContext): OpenBlock {
+  return {
+    add() {},
+    close() {
+      if (rulesVersion >= CONFIG_VOTED) activateParameters(state, height);
+      if (rulesVersion >= MODULES_INSTALLED) activateModules(state, height);
+    },
+  };
+}
+
 /** Votes of the current validators on the validator set, on who administers the network, and on how it runs. */
 export const validators = ledgerModule({
   name: 'validators',
   uses: ['members', 'tokens', 'staking'],
-  operations: [propose, proposeReplacement, proposeEther, proposeParameters, proposeEngine, vote, withdraw, succeed],
-  openBlock: activateParameters,
+  operations: [
+    propose,
+    proposeReplacement,
+    proposeEther,
+    proposeParameters,
+    proposeEngine,
+    proposeModule,
+    vote,
+    withdraw,
+    succeed,
+  ],
+  openBlock: activateScheduled,
   state: {
     'validators/set': {
       entry: activeSet,
@@ -32,8 +55,8 @@ export const validators = ledgerModule({
       entry: changedAt,
       text:
         "The height at which a vote last changed the target: a validator's `<public key>`, whether the account at " +
-        'an `<address>` administers the network, the rules to a `<version>`, `ether/<symbol>`, `network/engine` or ' +
-        '`network/<parameter>`. For a `<member>`, ' +
+        'an `<address>` administers the network, the rules to a `<version>`, `ether/<symbol>`, `module/<name>`, ' +
+        '`network/engine` or `network/<parameter>`. For a `<member>`, ' +
         'the height at which an account of another member last changed who represents it.',
     },
     'validators/genesisRules': {
@@ -58,6 +81,15 @@ export const validators = ledgerModule({
       entry: epochs,
       text: 'Each engine that a vote has chosen, with the height of the last block of the engine before it.',
     },
+    'validators/modules': { entry: activeModules, text: 'The installed modules that the next block runs, by name.' },
+    'validators/scheduledModules': {
+      entry: scheduledModules,
+      text: 'The versions of installed modules that are decided, and wait for their heights.',
+    },
+    'validators/module/<name>': {
+      entry: moduleVersions,
+      text: 'Every version of an installed module that has come into force, the oldest first.',
+    },
     'validators/rules': {
       entry: adopted,
       text: 'The version of the rules. Absent for version 1. Genesis writes it, too.',
@@ -80,7 +112,7 @@ export const validators = ledgerModule({
     ALREADY_PROPOSED: { text: 'the member has already proposed the same', concerns: 'the id of the open proposal' },
     NOTHING_TO_CHANGE: {
       text: 'there was nothing to change',
-      concerns: "the validator's key, the address of the account, or the engine; nothing for parameters",
+      concerns: "the validator's key, the address of the account, the engine or the module; nothing for parameters",
     },
     NOT_NEXT_VERSION: {
       text: "the ledger's rules change one version at a time, and never back",
@@ -103,6 +135,10 @@ export const validators = ledgerModule({
     },
     ENGINE_FIXED: { text: 'a network can move only among raft, paxos and pbft', concerns: 'the engine in force' },
     TOO_MANY_EPOCHS: { text: 'the engine was changed the maximum number of times', concerns: 'the maximum number' },
+    TOO_MANY_MODULES: {
+      text: 'the network has the maximum number of installed modules, or of versions of this one',
+      concerns: 'the maximum number',
+    },
     ALREADY_VOTED: { text: 'the member had already voted', concerns: "the sender's member" },
     NOT_VOTED: { text: 'the member has not voted for the proposal', concerns: "the sender's member" },
     ALREADY_CHANGED: { text: 'the validators had already changed in this block', concerns: 'the height of this block' },

@@ -1,9 +1,14 @@
 /** A vote on parameters: what it may set, and how its values come into force at their height. */
 
 import { withValues } from '../../chain-config.ts';
-import type { BlockContext, OpenBlock } from '../../module/module.ts';
-import { type ChainConfig, type Context, done, type Outcome, refuse } from '../../module/operation.ts';
-import { CONFIG_VOTED } from '../../rules-version.ts';
+import {
+  type ChainConfig,
+  type Context,
+  done,
+  type ModuleState,
+  type Outcome,
+  refuse,
+} from '../../module/operation.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { CERTIFICATE_RULES } from '../../types/certificate.ts';
 import type { Height } from '../../types/ids.ts';
@@ -120,19 +125,13 @@ export function changeParameters(context: Context, change: ParameterChange): Out
 const isOfContracts = ({ name }: ParameterValue): boolean => name.startsWith('contracts.');
 
 /** Puts the values of the next height in force. Only at the end of a block, so that none has two values of anything. */
-export function activateParameters({ state, height, rulesVersion }: BlockContext): OpenBlock | null {
-  if (rulesVersion < CONFIG_VOTED) return null;
-  return {
-    add() {},
-    close() {
-      const [due, ...later] = schedule.get(state) ?? [];
-      if (due?.from !== height + 1) return;
-      schedule.set(state, later.length === 0 ? null : later);
-      const others = due.values.filter(value => !isOfContracts(value));
-      if (others.length > 0) votedValues.set(state, mergeValues(votedValues.get(state) ?? [], others));
-      // Contracts run at past heights too, with nothing but the state.
-      if (others.length < due.values.length)
-        parameters.set(state, withValues({ contracts: parametersOf(state) }, due.values).contracts);
-    },
-  };
+export function activateParameters(state: ModuleState, height: Height): void {
+  const [due, ...later] = schedule.get(state) ?? [];
+  if (due?.from !== height + 1) return;
+  schedule.set(state, later.length === 0 ? null : later);
+  const others = due.values.filter(value => !isOfContracts(value));
+  if (others.length > 0) votedValues.set(state, mergeValues(votedValues.get(state) ?? [], others));
+  // Contracts run at past heights too, with nothing but the state.
+  if (others.length < due.values.length)
+    parameters.set(state, withValues({ contracts: parametersOf(state) }, due.values).contracts);
 }

@@ -13,6 +13,7 @@ import {
   validatorsAfter,
 } from './change.ts';
 import { checkEngineChange } from './engine-change.ts';
+import { moduleScheduleAfter } from './module-change.ts';
 import { scheduleAfter } from './parameter-change.ts';
 import { checkEtherChange } from './parameters.ts';
 import { addProposal, findOpenProposal, findSameProposal, PROPOSAL_LIFETIME_MS, type Proposal } from './proposal.ts';
@@ -24,6 +25,7 @@ function checkChange(context: Context, change: Change): Outcome {
   const { state } = context;
   const { validators } = activeSet.get(state)!;
   if (change.type === 'parameters') return scheduleAfter(context, change);
+  if (change.type === 'module') return moduleScheduleAfter(context, change);
   if (change.type === 'engine') return checkEngineChange(context, change);
   if (change.type === 'rules') return checkRulesChange(state, change);
   if (change.type === 'ether') return checkEtherChange(state, change);

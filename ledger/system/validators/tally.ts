@@ -13,6 +13,7 @@ import { type ActiveSet, activeSet, powerOf, putActiveSet } from './active-set.t
 import { setAdministrator } from './administrator.ts';
 import { CHANGE_REFUSALS, type Change, changeConcerns, changeTargets, validatorsAfter } from './change.ts';
 import { changeEngine, powerToMove } from './engine-change.ts';
+import { changeModule } from './module-change.ts';
 import { changeParameters } from './parameter-change.ts';
 import { changeEther } from './parameters.ts';
 import { changedAt, type Proposal, proposals, removeProposal } from './proposal.ts';
@@ -84,6 +85,7 @@ function applyChange(context: Context, { since, validators }: ActiveSet, change:
   if (change.type === 'ether') return changeEther(context, change);
   if (change.type === 'parameters') return changeParameters(context, change);
   if (change.type === 'engine') return changeEngine(context, change);
+  if (change.type === 'module') return changeModule(context, change);
   const { state, time, height } = context;
   const staking = stakingParams.get(state);
   // With staking, votes can only remove validators. The removal counts towards the power that bonds move in this block,

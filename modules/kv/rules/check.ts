@@ -1,5 +1,4 @@
-import { done, operation } from '../../../ledger/module/operation.ts';
-import { struct } from '../../../ledger/types/codec.ts';
+import { done, operation, struct } from '../../../ledger/module/contract.ts';
 import { condition, conditionRefusal, key, valueAt } from './key-value.ts';
 
 /**

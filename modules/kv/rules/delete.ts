@@ -1,5 +1,4 @@
-import { done, operation, refuse } from '../../../ledger/module/operation.ts';
-import { option, struct } from '../../../ledger/types/codec.ts';
+import { done, operation, option, refuse, struct } from '../../../ledger/module/contract.ts';
 import { authorityRefusal, condition, conditionRefusal, isLive, key, keyValues, nextRevision } from './key-value.ts';
 
 /** Deletes a key. An expired key counts as absent, and anyone can delete it. */

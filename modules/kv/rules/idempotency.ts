@@ -2,7 +2,7 @@
  * Idempotency keys. A transaction that must take effect only once also creates the key for its idempotency name, on the
  * condition that the key does not exist yet. The name also tells what a payment is for.
  */
-import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
+import type { LedgerEvent } from '../../../ledger/module/contract.ts';
 
 const FOLDER = '/once/';
 

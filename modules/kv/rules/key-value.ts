@@ -4,14 +4,27 @@
  * Revisions work as in etcd.
  */
 
-import { entry } from '../../../ledger/module/entry.ts';
-import { type Context, type ModuleState, type Refusal, refuse } from '../../../ledger/module/operation.ts';
-import type { StateReader } from '../../../ledger/state/overlay.ts';
-import { memberExists } from '../../../ledger/system/members/member.ts';
-import { isAddress } from '../../../ledger/types/address.ts';
-import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { bytes, option, struct, uint, uninternedText, union } from '../../../ledger/types/codec.ts';
-import { type MemberId, type Millis, memberId, timestamp } from '../../../ledger/types/ids.ts';
+import {
+  type Bytes,
+  bytes,
+  type Context,
+  entry,
+  isAddress,
+  type MemberId,
+  type Millis,
+  type ModuleState,
+  memberExists,
+  memberId,
+  option,
+  type Refusal,
+  refuse,
+  type StateReader,
+  struct,
+  timestamp,
+  uint,
+  uninternedText,
+  union,
+} from '../../../ledger/module/contract.ts';
 import { idempotencyKey } from './idempotency.ts';
 
 export const KEY_BYTES_MAX = 200;

@@ -1,4 +1,4 @@
-import { ledgerModule } from '../../../ledger/module/module.ts';
+import { ledgerModule } from '../../../ledger/module/contract.ts';
 import { check } from './check.ts';
 import { remove } from './delete.ts';
 import { keyValues, revision } from './key-value.ts';

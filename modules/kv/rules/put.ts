@@ -1,7 +1,12 @@
-import { done, operation } from '../../../ledger/module/operation.ts';
-import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { option, struct } from '../../../ledger/types/codec.ts';
-import { HASH_LENGTH, type Millis } from '../../../ledger/types/ids.ts';
+import {
+  type Bytes,
+  done,
+  HASH_LENGTH,
+  type Millis,
+  operation,
+  option,
+  struct,
+} from '../../../ledger/module/contract.ts';
 import { idempotencyKey } from './idempotency.ts';
 import {
   authorityRefusal,

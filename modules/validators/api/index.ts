@@ -73,11 +73,17 @@ const changeObject = v.union([
     from: note('The first height with the values; 0 for the one after the deciding vote.', heightNumber),
   }),
   v.object({ type: v.literal('engine'), engine: v.picklist(VOTABLE_ENGINES) }),
+  v.object({
+    type: v.literal('module'),
+    name: textLike('counter'),
+    hash: note('SHA-256 of its bundle.', hashText),
+    from: note('The first height that runs it; 0 for the one after the deciding vote.', heightNumber),
+  }),
 ]);
 
 const proposalObject = named(
   'ProposalState',
-  'A proposed change of the validators, administrators, rules, ether, parameters or engine, and its votes.',
+  'A proposed change of the validators, administrators, rules, ether, parameters, engine or a module, and its votes.',
   v.object({
     id: hashText,
     change: changeObject,

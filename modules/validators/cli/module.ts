@@ -5,6 +5,7 @@ import type { Change } from '../../../ledger/system/validators/change.ts';
 import { propose } from '../../../ledger/system/validators/propose.ts';
 import { proposeEngine } from '../../../ledger/system/validators/propose-engine.ts';
 import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts';
+import { proposeModule } from '../../../ledger/system/validators/propose-module.ts';
 import { proposeParameters } from '../../../ledger/system/validators/propose-parameters.ts';
 import { proposeReplacement } from '../../../ledger/system/validators/propose-replacement.ts';
 import { vote } from '../../../ledger/system/validators/vote.ts';
@@ -36,6 +37,8 @@ export const validatorsCli: ModuleCli = {
       'the network has these values by then; to call off a scheduled change, give its height with --from-height: ' +
       SEE_PARAMETERS,
     'validators.proposeEngine NOTHING_TO_CHANGE': 'the network runs that engine already',
+    'validators.proposeModule NOTHING_TO_CHANGE':
+      'the network runs that bundle already, or will: see quorate module list',
     ENGINE_FIXED: 'a network under pos or pow keeps its engine',
     NO_VOTING_POWER: 'members without a validator have no vote',
     MOVES_TOO_MUCH_POWER: 'change the set in smaller steps: less than a third of the power at a time',
@@ -49,6 +52,7 @@ const CHANGE_TYPES: ReadonlyMap<string, Change['type']> = new Map([
   [proposeEther.kind, 'ether'],
   [proposeParameters.kind, 'parameters'],
   [proposeEngine.kind, 'engine'],
+  [proposeModule.kind, 'module'],
 ]);
 
 async function changeVotedOn({ kind, proposal }: Fields, rpc: Rpc | null): Promise<Fields | null> {

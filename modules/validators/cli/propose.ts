@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import {
   contextOf,
   integer,
@@ -22,6 +22,7 @@ import type { Change } from '../../../ledger/system/validators/change.ts';
 import { propose } from '../../../ledger/system/validators/propose.ts';
 import { proposeEngine } from '../../../ledger/system/validators/propose-engine.ts';
 import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts';
+import { proposeModule } from '../../../ledger/system/validators/propose-module.ts';
 import { proposeParameters } from '../../../ledger/system/validators/propose-parameters.ts';
 import { proposeReplacement } from '../../../ledger/system/validators/propose-replacement.ts';
 import { isVotableEngine, VOTABLE_ENGINES, type VotableEngine } from '../../../ledger/types/epoch.ts';
@@ -36,7 +37,7 @@ interface AdministratorOptions extends SendOptions {
   readonly revoke?: true;
 }
 
-interface SetOptions extends SendOptions {
+export interface ScheduledOptions extends SendOptions {
   readonly fromHeight?: number;
 }
 
@@ -46,13 +47,18 @@ interface AddOptions extends SendOptions {
   readonly power: number;
 }
 
+/** Adds the options of a command that proposes a change. */
+export const asProposal = (command: Command): Command =>
+  withSendOptions(command)
+    .requiredOption('--wallet <name>', 'an account with the role validate')
+    .option(...ANYWAY_OPTION);
+
+export const fromHeightOption = (what: string): Option =>
+  new Option('--from-height <height>', `the first block ${what} (default: the one after the vote)`).argParser(height);
+
 export function registerPropose(validators: Command): void {
   const group = validators.command('propose').description('propose a change, and vote for it');
-  const proposal = (command: Command) =>
-    withSendOptions(command)
-      .requiredOption('--wallet <name>', 'an account with the role validate')
-      .option(...ANYWAY_OPTION);
-  proposal(group.command('add <key>').description('add a validator, by its public key'))
+  asProposal(group.command('add <key>').description('add a validator, by its public key'))
     .requiredOption('--name <name>', 'a display name')
     .requiredOption('--member <id>', 'the member that runs it')
     .option('--power <n>', 'its voting power', power, 1)
@@ -69,22 +75,22 @@ export function registerPropose(validators: Command): void {
         power: options.power,
       }),
     );
-  proposal(group.command('power <key> <n>').description('change the voting power of a validator'))
+  asProposal(group.command('power <key> <n>').description('change the voting power of a validator'))
     .addHelpText('after', '\nExample:\n  quorate validators propose power ed25519:0a1b… 2 --wallet org0')
     .action((key: string, n: string, options: SendOptions, command: Command) =>
       sendChange(command, options, { type: 'power', key: parseKey(key), power: power(n) }),
     );
-  proposal(group.command('remove <key>').description('remove a validator'))
+  asProposal(group.command('remove <key>').description('remove a validator'))
     .addHelpText('after', '\nExample:\n  quorate validators propose remove ed25519:0a1b… --wallet org0')
     .action((key: string, options: SendOptions, command: Command) =>
       sendChange(command, options, { type: 'remove', key: parseKey(key) }),
     );
-  proposal(group.command('replace <key> <new-key>').description('give a validator of your own member a new key'))
+  asProposal(group.command('replace <key> <new-key>').description('give a validator of your own member a new key'))
     .addHelpText('after', '\nExample:\n  quorate validators propose replace ed25519:0a1b… ed25519:7c3d… --wallet org0')
     .action((key: string, newKey: string, options: SendOptions, command: Command) =>
       sendChange(command, options, { type: 'replace', key: parseKey(key), newKey: parseKey(newKey) }),
     );
-  proposal(group.command('administrator <address>').description('make an account an administrator of the network'))
+  asProposal(group.command('administrator <address>').description('make an account an administrator of the network'))
     .option('--revoke', 'take the role away')
     .addHelpText('after', '\nExample:\n  quorate validators propose administrator qr1… --wallet org1')
     .action((address: string, options: AdministratorOptions, command: Command) =>
@@ -94,27 +100,27 @@ export function registerPropose(validators: Command): void {
         administers: options.revoke !== true,
       }),
     );
-  proposal(group.command('rules <version>').description("change to the next version of the ledger's rules"))
+  asProposal(group.command('rules <version>').description("change to the next version of the ledger's rules"))
     .addHelpText('after', '\nExample:\n  quorate validators propose rules 2 --wallet org0')
     .action((version: string, options: SendOptions, command: Command) =>
       sendChange(command, options, { type: 'rules', version: rulesVersion(version) }),
     );
-  proposal(group.command('ether <token>').description('make a token the ether of contracts, for good'))
+  asProposal(group.command('ether <token>').description('make a token the ether of contracts, for good'))
     .addHelpText('after', '\nExample:\n  quorate validators propose ether QRT --wallet org0')
     .action((token: string, options: SendOptions, command: Command) =>
       sendChange(command, options, { type: 'ether', token: parseTokenSymbol(token) }),
     );
-  proposal(group.command('set <name=value...>').description('change limits, timeouts or other parameters'))
-    .option('--from-height <height>', 'the first block with these values (default: the one after the vote)', height)
+  asProposal(group.command('set <name=value...>').description('change limits, timeouts or other parameters'))
+    .addOption(fromHeightOption('with these values'))
     .addHelpText(
       'after',
       '\nquorate validators parameters lists the names, with their values and ranges.\n' +
         '\nExample:\n  quorate validators propose set limits.transactionBytesMax=262144 --wallet org0',
     )
-    .action((texts: readonly string[], options: SetOptions, command: Command) =>
+    .action((texts: readonly string[], options: ScheduledOptions, command: Command) =>
       sendChange(command, options, { type: 'parameters', values: parseValues(texts), from: options.fromHeight ?? 0 }),
     );
-  proposal(group.command('engine <name>').description(`move to another engine: ${VOTABLE_ENGINES.join(', ')}`))
+  asProposal(group.command('engine <name>').description(`move to another engine: ${VOTABLE_ENGINES.join(', ')}`))
     .addHelpText('after', '\nExample:\n  quorate validators propose engine pbft --wallet org0')
     .action((name: string, options: SendOptions, command: Command) =>
       sendChange(command, options, { type: 'engine', engine: parseEngine(name) }),
@@ -133,23 +139,30 @@ function parseEngine(name: string): VotableEngine {
   );
 }
 
-/** The ledger would apply the values at once, which is not what somebody who has mistyped a height wants. */
+/** The ledger would apply the change at once, which is not what somebody who has mistyped a height wants. */
 async function checkHeightAhead({ rpc }: SigningContext, from: number): Promise<void> {
   const { height } = unwrap(await rpc.call('chain_getStatus', {}));
   if (from > height) return;
   throw usageError(
     `--from-height ${from} has passed: the ledger is at height ${height}`,
-    'give a later height, or none to apply the values from the block after the deciding vote',
+    'give a later height, or none to apply the change from the block after the deciding vote',
   );
 }
 
-function sendChange(command: Command, options: SendOptions, change: Change): Promise<void> {
+/** `check` is one more that --anyway skips. */
+export function sendChange(
+  command: Command,
+  options: SendOptions,
+  change: Change,
+  check?: (context: SigningContext) => Promise<void>,
+): Promise<void> {
   return send(contextOf(command), options, async context => {
-    if (!isWithoutNode(options)) await reviewChange(context, asListed(change));
-    if (isChecked(context.options) && change.type === 'parameters' && change.from > 0)
-      await checkHeightAhead(context, change.from);
+    if (isChecked(context.options)) await check?.(context);
+    if (!isWithoutNode(options)) await reviewChange(context, asListed(change), []);
+    if (isChecked(context.options) && 'from' in change && change.from > 0) await checkHeightAhead(context, change.from);
     if (change.type === 'ether') return [operationOf(proposeEther, change)];
     if (change.type === 'parameters') return [operationOf(proposeParameters, change)];
+    if (change.type === 'module') return [operationOf(proposeModule, change)];
     if (change.type === 'engine') return [operationOf(proposeEngine, change)];
     return [change.type === 'replace' ? operationOf(proposeReplacement, change) : operationOf(propose, { change })];
   });

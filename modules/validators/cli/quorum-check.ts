@@ -30,7 +30,7 @@ function validatorsAfter(validators: readonly ValidatorState[], change: SetChang
   return validators.map(validator => (validator.key === change.key ? { ...validator, ...changed } : validator));
 }
 
-export const powerOf = (validators: readonly ValidatorState[]): number =>
+export const powerOf = (validators: readonly Pick<ValidatorState, 'power'>[]): number =>
   validators.reduce((sum, validator) => sum + validator.power, 0);
 
 /**

@@ -8,13 +8,15 @@ import {
   table,
   withSendOptions,
 } from '../../../cli/module.ts';
-import type { ProposalState, ValidatorState } from '../../../client/api.ts';
+import type { ModuleInstallation, ProposalState, ValidatorState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { settingText } from '../client/parameter-texts.ts';
+import { installationsOf, installationsText } from './module-check.ts';
 import { registerParameters } from './parameters.ts';
 import { registerPropose } from './propose.ts';
 import { ANYWAY_OPTION } from './quorum-check.ts';
@@ -45,13 +47,9 @@ export function registerValidators(program: Command): void {
       const { rpc, output } = contextOf(command);
       const items = unwrap(await everyItem(rpc, 'validator_listProposals', {}));
       const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
-      output.answer({ proposals: items }, () =>
-        items.length === 0
-          ? 'no open proposals'
-          : table(
-              ['id', 'change', 'name', 'member', 'power', 'key or account', 'by', 'expires', 'in favour', 'votes'],
-              items.map(proposal => proposalRow(proposal, validators)),
-            ),
+      const proposals = await Promise.all(items.map(proposal => withInstallations(rpc, proposal)));
+      output.answer({ proposals }, () =>
+        items.length === 0 ? 'no open proposals' : proposalsText(proposals, validators),
       );
     });
   registerParameters(validators);
@@ -67,7 +65,7 @@ export function registerValidators(program: Command): void {
         if (!isWithoutNode(context.options)) {
           const proposals = unwrap(await everyItem(context.rpc, 'validator_listProposals', {}));
           const proposed = proposals.find(proposal => proposal.id === id);
-          if (proposed) await reviewChange(context, proposed.change);
+          if (proposed) await reviewChange(context, proposed.change, proposed.votes);
         }
         return [operationOf(vote, { proposal: id })];
       }),
@@ -82,6 +80,22 @@ export function registerValidators(program: Command): void {
     .action(sendAction((_context, id: string) => [operationOf(withdraw, { proposal: parseHash(id) })]));
 }
 
+type ShownProposal = ProposalState & { readonly installations?: readonly ModuleInstallation[] };
+
+const withInstallations = async (rpc: Rpc, proposal: ProposalState): Promise<ShownProposal> =>
+  proposal.change.type === 'module'
+    ? { ...proposal, installations: await installationsOf(rpc, proposal.change.hash) }
+    : proposal;
+
+function proposalsText(proposals: readonly ShownProposal[], validators: readonly ValidatorState[]): string {
+  const columns = ['id', 'change', 'name', 'member', 'power', 'key or account', 'by', 'expires', 'in favour', 'votes'];
+  const rows = proposals.map(proposal => proposalRow(proposal, validators));
+  const notes = proposals.flatMap(({ id, installations }) =>
+    installations ? `the bundle of ${id.slice(0, 8)}…: ${installationsText(installations)}` : [],
+  );
+  return [table(columns, rows), ...notes].join('\n');
+}
+
 /** Takes the details of a new validator from the proposal, and those of any other from the present validators. */
 function proposalRow(
   { id, change, proposer, until, votes, inFavour, needed }: ProposalState,
@@ -94,6 +108,10 @@ function proposalRow(
   if (change.type === 'rules') return [id, `rules ${change.version}`, '-', '-', '-', '-', ...rest];
   if (change.type === 'ether') return [id, `ether ${change.token}`, '-', '-', '-', '-', ...rest];
   if (change.type === 'parameters') return [id, `set ${settingText(change)}`, '-', '-', '-', '-', ...rest];
+  if (change.type === 'module') {
+    const from = change.from === 0 ? '' : ` from height ${change.from}`;
+    return [id, `module${from}`, change.name, '-', '-', change.hash, ...rest];
+  }
   if (change.type === 'engine') return [id, `engine ${change.engine}`, '-', '-', '-', '-', ...rest];
   const validator = change.type === 'add' ? change : validators.find(validator => validator.key === change.key);
   const { name = '-', member = '-', power = '-' } = validator ?? {};

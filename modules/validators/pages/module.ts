@@ -12,6 +12,7 @@ import {
   transactionLink,
   validatorLink,
 } from '../../../explorer/module.ts';
+import type { ModuleVersion } from '../../../ledger/module/installed.ts';
 import type { VotableEngine } from '../../../ledger/types/epoch.ts';
 import { activityCharts } from './activity.ts';
 import { parameters } from './parameters.ts';
@@ -51,6 +52,9 @@ export const validatorsPages: ModulePages = {
     ),
     'validators.proposeEngine': described<{ engine: VotableEngine }>(
       ({ engine }, names) => html`Proposal ${changeWords({ type: 'engine', engine }, names)}`,
+    ),
+    'validators.proposeModule': described<ModuleVersion>(
+      (version, names) => html`Proposal ${changeWords({ ...version, type: 'module' }, names)}`,
     ),
     'validators.vote': described<{ proposal: string }>(
       ({ proposal }) => html`Vote for the proposal ${transactionLink(proposal)}`,

@@ -125,6 +125,8 @@ export function changeWords(change: ProposalState['change'], names: Names): Html
   if (change.type === 'rules') return html`that the network follows version ${change.version} of the rules`;
   if (change.type === 'ether') return html`that ${change.token} becomes the ether of contracts`;
   if (change.type === 'engine') return html`that the network moves to the engine ${change.engine}`;
+  if (change.type === 'module')
+    return html`that the network runs the bundle ${change.hash} as the module ${change.name}`;
   if (change.type === 'parameters') return html`that the network sets ${settingText(change)}`;
   const { type, key } = change;
   const validator = type !== 'add' || names.validators.has(key) ? validatorLink(names, key) : html`${change.name}`;

@@ -1,0 +1,72 @@
+/** What the ledger knows of the modules that operators install. modules/installed/SPEC.md has their rules. */
+
+import { type Codec, mapped, struct, text, uint } from '../types/codec.ts';
+import { FaultError } from '../types/errors.ts';
+import { type Hash, type Height, hash, height } from '../types/ids.ts';
+import { isJsonObject, type JsonObject, type JsonValue, jsonValue } from '../types/json-value.ts';
+import type { Context, Outcome } from './operation.ts';
+
+/** The built-in modules, and what else names state or scopes. Part of the rules: a new name needs a new version. */
+const RESERVED_NAMES: ReadonlySet<string> = new Set([
+  ...['members', 'validators', 'tokens', 'staking', 'supply', 'kv', 'deals', 'evm', 'collections', 'coordination'],
+  ...['commit', 'sources', 'installed', 'transactions', 'ledger', 'quorate'],
+]);
+
+export const MODULE_NAME_FORM = '1 to 24 lower-case letters, and not the name of a built-in module';
+export const isModuleName = (name: string): boolean => /^[a-z]{1,24}$/.test(name) && !RESERVED_NAMES.has(name);
+export const moduleName: Codec<string> = text(24, isModuleName, MODULE_NAME_FORM);
+
+/** The module that an operation, an event or a state key belongs to. */
+export const moduleNameOf = (kindOrKey: string): string => kindOrKey.split(/[./]/, 1)[0]!;
+
+/** Whether only an installed module can have this operation, event or state key. */
+export const isOfInstalledModule = (kindOrKey: string): boolean => isModuleName(moduleNameOf(kindOrKey));
+
+/** A bundle that a vote has admitted. */
+export interface ModuleVersion {
+  readonly name: string;
+  /** SHA-256 of the bundle. */
+  readonly hash: Hash;
+  /** The first height that runs it. */
+  readonly from: Height;
+}
+
+export const moduleVersionFields = { name: moduleName, hash, from: height };
+
+/** The payload of each operation of such a module. Displays put its fields beside the operation's `kind`. */
+export const installedPayload: Codec<JsonObject> = mapped(
+  jsonValue,
+  (value, reader) =>
+    isJsonObject(value) && !Object.hasOwn(value, 'kind') ? value : reader.fail('no object, or one with a field "kind"'),
+  value => value,
+);
+
+export interface StoredValue {
+  /** How many migrations its entry had when it was written. */
+  readonly migrations: number;
+  readonly value: JsonValue;
+}
+
+/** Each value below the name of such a module. */
+export const storedValue: Codec<StoredValue> = struct<StoredValue>({ migrations: uint(), value: jsonValue });
+
+export interface InstalledModule {
+  apply(context: Context, kind: string, payload: JsonObject): Outcome;
+}
+
+/** Returns the code of a version. Throws a {@link FaultError} if this node cannot run it, which must stop the node. */
+export type ModuleHost = (version: ModuleVersion) => InstalledModule;
+
+export const notInstalled = ({ name, hash, from }: ModuleVersion): FaultError =>
+  new FaultError({
+    code: 'MODULE_NOT_INSTALLED',
+    message: `from height ${from} on, the network runs the module ${name} with the hash ${hash}, which this node lacks`,
+    hint:
+      `get the bundle from another member, or with quorate module get ${hash} --out ${name}.js --rpc OTHER-NODE; ` +
+      `read it, run quorate module install ${name}.js --home NODE, and start the node, which continues where it stopped`,
+    data: { name, hash, from },
+  });
+
+export const NO_HOST: ModuleHost = version => {
+  throw notInstalled(version);
+};

@@ -1,0 +1,19 @@
+import { ledgerModule } from '../../../ledger/module/module.ts';
+import type { ModuleApi } from '../../../node/module.ts';
+import { hostIn } from '../bundle/folder.ts';
+import { type Installations, startInstallations } from './installations.ts';
+import { queryMethod } from './query.ts';
+import { versionMethods } from './versions.ts';
+
+const name = 'installed';
+
+export const installedApi: ModuleApi = {
+  name,
+  rulesIn: home =>
+    ledgerModule({ name, uses: [], operations: [], state: {}, events: {}, refusals: {}, host: hostIn(home) }),
+  start: startInstallations,
+  methods({ chain, state, node, services }) {
+    const ports = { chain, state, node, installations: () => services.get(name) as Installations };
+    return [...versionMethods(ports), queryMethod(ports)];
+  },
+};

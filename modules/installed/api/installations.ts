@@ -1,0 +1,45 @@
+/** Nodes tell each other which bundles they have, so that a vote can show it. Only what a peer says of itself is known. */
+import { type Bytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
+import type { Hash, PublicKey } from '../../../ledger/types/ids.ts';
+import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
+import type { Service, ServicePorts } from '../../../node/module.ts';
+import { findInstalled, readInstalled } from '../bundle/folder.ts';
+import type { LoadedModule } from '../realm/load.ts';
+
+const ANSWER_TIMEOUT_MS = 3_000;
+const ANSWER_BYTES_MAX = 64;
+
+export interface Installations extends Service {
+  /** Returns null if this node lacks the bundle, or cannot use it. */
+  find(hash: Hash): LoadedModule | null;
+  /** Whether this node would find it at its next start, too. */
+  has(hash: Hash): boolean;
+  /** Resolves to null if the peer does not answer, as one of an earlier release does not. */
+  ask(peer: PublicKey, hash: Hash): Promise<boolean | null>;
+}
+
+/** `doctor` tells the operator what is wrong with a file. For callers it is not installed. */
+function unlessBroken<T>(read: () => T | null): T | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}
+
+export function startInstallations({ home, request }: ServicePorts): Installations {
+  const has = (hash: Hash): boolean => unlessBroken(() => readInstalled(home, hash)) !== null;
+  return {
+    find: hash => unlessBroken(() => findInstalled(home, hash)),
+    has,
+    async ask(peer, hash) {
+      for await (const frame of request(peer, fromHex(hash)!, AbortSignal.timeout(ANSWER_TIMEOUT_MS), ANSWER_BYTES_MAX))
+        return frame.ok ? frame.value[0] === 1 : null;
+      return null;
+    },
+    async *answer(question): AsyncGenerator<Bytes> {
+      if (question.length === HASH_LENGTH) yield Uint8Array.of(Number(has(toHex(question) as Hash)));
+    },
+    async stop() {},
+  };
+}

@@ -1,0 +1,73 @@
+/** Whether a version of a module can follow another without losing, or misreading, what that has stored. */
+import { FaultError } from '../../../ledger/types/errors.ts';
+import type { Shape } from '../../../ledger/types/shape.ts';
+import { type Declarations, type DeclaredEntry, type DeclaredTable, prefixOf } from '../rules/declarations.ts';
+
+const limitOf = (shape: Shape): number => ('max' in shape ? shape.max : 'bytesMax' in shape ? shape.bytesMax : 0);
+
+/** Whether the JSON of every value of `written` is one of `read` too, and means the same. */
+function canRead(read: Shape, written: Shape): boolean {
+  if (read.type === 'option') return canRead(read.item, written.type === 'option' ? written.item : written);
+  if (read.type !== written.type || read.meaning !== written.meaning || limitOf(read) < limitOf(written)) return false;
+  if (read.type === 'list' && written.type === 'list') return canRead(read.item, written.item);
+  if (read.type === 'oneOf' && written.type === 'oneOf')
+    return written.values.every(value => read.values.includes(value));
+  if (read.type === 'union' && written.type === 'union')
+    return Object.entries(written.variants).every(
+      ([name, { shape }]) => Object.hasOwn(read.variants, name) && canRead(read.variants[name]!.shape, shape),
+    );
+  if (read.type !== 'struct' || written.type !== 'struct') return true;
+  return Object.keys({ ...read.fields, ...written.fields }).every(name => {
+    const now = read.fields[name];
+    const before = written.fields[name];
+    return now !== undefined && (before === undefined ? now.type === 'option' : canRead(now, before));
+  });
+}
+
+function entryProblem(before: DeclaredEntry, next: Declarations): string | null {
+  const now = next.state.find(
+    ({ key }) => prefixOf(key) === prefixOf(before.key) && key.includes('<') === before.key.includes('<'),
+  );
+  if (now === undefined) return `it does not declare ${before.key}, whose values could not be read any more`;
+  if (now.isListed !== before.isListed)
+    return `${now.key} changes between entry and listedEntry, so its list would be wrong; use a new entry beside it`;
+  if (now.earlier.length < before.earlier.length) return `${now.key} lacks migrations that it has had`;
+  const read = [...now.earlier, now.value];
+  const wrong = [...before.earlier, before.value].findIndex((written, i) => !canRead(read[i]!, written));
+  if (wrong < 0) return null;
+  return wrong === now.earlier.length
+    ? `the type of ${now.key} has changed; append migration(OLD_TYPE, convert) to its migrations`
+    : `migration ${wrong + 1} of ${now.key} does not read the type that was stored`;
+}
+
+const columnsOf = (table: DeclaredTable, { events }: Declarations): Readonly<Record<string, string>> =>
+  Object.assign({}, ...table.events.map(kind => events[kind]));
+
+/** An export fills a table again from all events since block 1, by the latest declaration. */
+function tableProblem(before: DeclaredTable, earlier: Declarations, next: Declarations): string | null {
+  const now = next.tables.find(({ name }) => name === before.name);
+  if (now === undefined) return `it does not declare the table ${before.name}, which exports would stop filling`;
+  const columns = columnsOf(now, next);
+  const isKept =
+    String(now.key) === String(before.key) &&
+    before.events.every(kind => now.events.includes(kind)) &&
+    before.deletedBy.every(kind => now.deletedBy.includes(kind)) &&
+    Object.entries(columnsOf(before, earlier)).every(([name, type]) => columns[name] === type);
+  return isKept
+    ? null
+    : `the table ${now.name} changes its key, or loses events or columns; a table can only gain them`;
+}
+
+/** Throws UPGRADE_UNSAFE. */
+export function checkUpgrade(running: Declarations, next: Declarations): void {
+  const problems = [
+    ...running.state.map(entry => entryProblem(entry, next)),
+    ...running.tables.map(table => tableProblem(table, running, next)),
+  ].filter(problem => problem !== null);
+  if (problems.length === 0) return;
+  throw new FaultError({
+    code: 'UPGRADE_UNSAFE',
+    message: `this version of ${next.name} cannot follow the one that runs: ${problems.join('; ')}`,
+    hint: 'change that, and pack it again; "Upgrades" in modules/installed/README.md has an example',
+  });
+}

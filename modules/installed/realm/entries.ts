@@ -1,0 +1,141 @@
+/** The entries of a bundle: its only way to the state, and only to the keys that it declares below its name. */
+import { entry } from '../../../ledger/module/entry.ts';
+import { type StoredValue, storedValue } from '../../../ledger/module/installed.ts';
+import { fromJson } from '../../../ledger/module/json.ts';
+import { assert } from '../../../ledger/types/assert.ts';
+import { compareText } from '../../../ledger/types/bytes.ts';
+import { type DeclaredEntry, escapeKey, hasForm, prefixOf } from '../rules/declarations.ts';
+import { KeyIndex } from '../rules/key-index.ts';
+import { expose, listOf, newRecord, type Untyped } from './intrinsics.ts';
+import { charge, compared } from './meter.ts';
+import { running, runningOperation } from './run.ts';
+import { seal, shapeIn } from './types.ts';
+import { type CheckedShape, copyIn, copyOut, jsonOf } from './values.ts';
+
+/** The API proves no longer key. */
+const KEY_LENGTH_MAX = 512;
+const PAGE_DEFAULT = 100;
+const PAGE_MAX = 1_000;
+/** For searching and copying the pages of an index. */
+const INDEX_STEPS = 256;
+
+const stored = entry(storedValue, (key: string) => key);
+
+interface Parts {
+  readonly shape: CheckedShape;
+  readonly path: (...parts: unknown[]) => unknown;
+  readonly isListed: boolean;
+}
+
+class Entry {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  static partsIn(handle: Untyped): Parts {
+    assert(typeof handle === 'object' && handle !== null && #parts in handle, 'an entry is expected');
+    return handle.#parts;
+  }
+}
+
+export const { partsIn } = Entry;
+
+/** An entry that the module of this run declares. */
+interface Declared extends Parts {
+  readonly form: DeclaredEntry['key'];
+  readonly migrations: readonly Untyped[];
+}
+
+function declaredAs(handle: unknown): Declared {
+  const { declarations, module } = running();
+  charge(declarations.state.length);
+  const found = declarations.state.find(({ key }) => module.state[key].entry === handle);
+  assert(found !== undefined, 'the entry is not in the `state` of the module');
+  const { shape, path } = partsIn(handle);
+  const migrations = found.earlier.map((_, i) => module.state[found.key].migrations[i]);
+  return { shape, path, isListed: found.isListed, form: found.key, migrations };
+}
+
+function pathOf({ path }: Parts, parts: readonly unknown[]): string {
+  const key = compared(path(...parts));
+  assert(typeof key === 'string', 'the key of an entry must be a text');
+  return key;
+}
+
+function keyOf(declared: Declared, parts: readonly unknown[]): string {
+  const key = escapeKey(pathOf(declared, parts));
+  assert(key.length <= KEY_LENGTH_MAX, `a key of more than ${KEY_LENGTH_MAX} characters`);
+  if (!hasForm(key, declared.form)) throw new Error(`the key ${key} is not of the form ${declared.form}`);
+  return key;
+}
+
+/** A value is migrated whenever it is read, until it is written again. So an upgrade takes no time, whatever the state. */
+function valueIn({ shape, migrations }: Declared, { migrations: done, value }: StoredValue): unknown {
+  assert(done <= migrations.length, 'a later version has written this value, with a migration that this one lacks');
+  const shapeAfter = (count: number): CheckedShape =>
+    count < migrations.length ? shapeIn(migrations[count].from) : shape;
+  let json = value;
+  for (let i = done; i < migrations.length; i++) {
+    const { convert } = migrations[i];
+    json = jsonOf(shapeAfter(i + 1), convert(copyIn(fromJson(shapeAfter(i), json))));
+  }
+  return copyIn(fromJson(shape, json));
+}
+
+function get(this: unknown, _state: unknown, ...parts: unknown[]): unknown {
+  const declared = declaredAs(this);
+  const found = stored.get(running().view.state, keyOf(declared, parts));
+  return found && valueIn(declared, found);
+}
+
+function set(this: unknown, _state: unknown, value: unknown, ...parts: unknown[]): void {
+  const { state } = runningOperation();
+  const declared = declaredAs(this);
+  const key = keyOf(declared, parts);
+  const next = value === null ? null : { migrations: declared.migrations.length, value: jsonOf(declared.shape, value) };
+  if (declared.isListed && (state.get(key) === null) !== (next === null)) {
+    const prefix = prefixOf(declared.form);
+    const index = new KeyIndex(state, prefix);
+    charge(INDEX_STEPS);
+    if (next === null) index.remove(key.slice(prefix.length));
+    else index.add(key.slice(prefix.length));
+  }
+  stored.set(state, next, key);
+}
+
+function list(this: unknown, _state: unknown, request: unknown = null): unknown {
+  const { state } = running().view;
+  const declared = declaredAs(this);
+  assert(declared.isListed, 'only a listedEntry can be listed');
+  const given = copyOut(request) ?? {};
+  const limit = given.limit ?? PAGE_DEFAULT;
+  assert(Number.isInteger(limit) && limit >= 1 && limit <= PAGE_MAX, `a page has 1 to ${PAGE_MAX} items`);
+  const wanted = escapeKey(given.prefix ?? '');
+  // A space sorts before every character of a key.
+  const after = typeof given.cursor === 'string' ? `${escapeKey(given.cursor)} ` : '';
+  const prefix = prefixOf(declared.form);
+  const keys: string[] = [];
+  charge(INDEX_STEPS);
+  for (const key of new KeyIndex(state, prefix).from(compareText(after, wanted) > 0 ? after : wanted))
+    if (!key.startsWith(wanted) || keys.push(key) > limit) break;
+  const items = keys.slice(0, limit).map(key =>
+    Object.assign(newRecord(), {
+      key: compared(decodeURIComponent(key)),
+      value: valueIn(declared, stored.get(state, prefix + key)!),
+    }),
+  );
+  return Object.assign(newRecord(), { items: listOf(items), next: keys.length > limit ? items.at(-1)!.key : null });
+}
+
+function path(this: unknown, ...parts: unknown[]): string {
+  return pathOf(partsIn(this), parts);
+}
+
+seal(Entry, { get: expose(get), set: expose(set), list: expose(list), path: expose(path) });
+
+const creating = (isListed: boolean): object =>
+  expose((type, path) => new Entry({ shape: shapeIn(type), path, isListed }));
+
+export const ENTRIES: Readonly<Record<string, object>> = { entry: creating(false), listedEntry: creating(true) };

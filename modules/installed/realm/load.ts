@@ -1,0 +1,150 @@
+/** Turns a bundle into a module that the ledger can run. */
+import type { InstalledModule } from '../../../ledger/module/installed.ts';
+import { fromJson, Mismatch, toJson } from '../../../ledger/module/json.ts';
+import { type Context, done, type Outcome, refuse } from '../../../ledger/module/operation.ts';
+import { AccessLimitError } from '../../../ledger/state/meter.ts';
+import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
+import { assert } from '../../../ledger/types/assert.ts';
+import { err, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
+import type { JsonObject, JsonValue } from '../../../ledger/types/json-value.ts';
+import { hashOf, invalidModule, readBundle } from '../bundle/format.ts';
+import type { Declarations } from '../rules/declarations.ts';
+import { sign } from '../rules/signers.ts';
+import { CALL_REFUSALS } from './contract.ts';
+import { describe } from './describe.ts';
+import { emit } from './events.ts';
+import { listOf, newRecord, type Untyped } from './intrinsics.ts';
+import { link } from './link.ts';
+import { begin, STATE, type View, withModule } from './run.ts';
+import { shapeIn } from './types.ts';
+import { checkAccepted, copyIn, copyOut, jsonOf } from './values.ts';
+
+/** Every operation evaluates the files again, and pays for that. */
+const DECLARATIONS_WEIGHT_MAX = 5_000;
+/** A node serves nobody else while it answers a query. */
+const QUERY_WEIGHT_MAX = 50_000;
+
+export interface QueryFailure {
+  readonly code: 'INVALID_PARAMS' | 'TOO_MUCH_WORK' | 'MODULE_FAILED';
+  readonly message: string;
+}
+
+export interface LoadedModule extends InstalledModule {
+  readonly hash: Hash;
+  readonly bundle: string;
+  readonly declarations: Declarations;
+  /** `name` must be one of its queries. */
+  query(
+    view: Omit<View, 'state'> & { readonly state: StateReader },
+    name: string,
+    params: unknown,
+  ): Result<JsonValue, QueryFailure>;
+}
+
+function limited(state: StateReader, weightMax: number): Overlay {
+  const overlay = new Overlay(state);
+  overlay.meter.startOperations(null, weightMax);
+  return overlay;
+}
+
+function viewIn({ chainId, time, height }: View): Record<string, unknown> {
+  const view = newRecord();
+  view.chainId = chainId;
+  view.state = STATE;
+  view.time = time;
+  view.height = height;
+  return view;
+}
+
+function contextIn(context: Context): object {
+  const sender = newRecord();
+  sender.address = context.sender.address;
+  sender.member = context.sender.member;
+  sender.roles = listOf(context.sender.roles);
+  const given = viewIn(context);
+  given.sender = sender;
+  given.transaction = context.transaction;
+  given.emit = emit;
+  return given;
+}
+
+/** Only a mismatch of the input itself is the fault of whoever has sent it. */
+function parsed(type: unknown, json: unknown): Result<unknown, Mismatch> {
+  try {
+    return ok(fromJson(shapeIn(type), json, '', checkAccepted));
+  } catch (error) {
+    if (error instanceof Mismatch) return err(error);
+    throw error;
+  }
+}
+
+function outcomeOf(returned: Untyped, { refusals }: Declarations): Outcome {
+  if (returned?.ok === true) return done;
+  const { code, concerns } = returned ?? {};
+  assert(returned?.ok === false && typeof code === 'string', 'an operation must return done or refuse(…)');
+  assert(code === 'NOT_AUTHORISED' || Object.hasOwn(refusals, code), `the module does not declare the refusal ${code}`);
+  assert(typeof concerns === 'string', `what the refusal ${code} concerns must be a text`);
+  return refuse(code, concerns.toWellFormed());
+}
+
+function declarationsOf(evaluate: () => void, imported: ReadonlySet<string>): Declarations {
+  const called = Object.assign({}, ...[...imported].map(name => CALL_REFUSALS[name]));
+  try {
+    return withModule(evaluate, limited({ get: () => null }, DECLARATIONS_WEIGHT_MAX), module =>
+      describe(module, called),
+    );
+  } catch (error) {
+    if (error instanceof FaultError) throw error;
+    const { message } = error as Error;
+    throw invalidModule(
+      error instanceof AccessLimitError ? `${message}the code outside its functions does too much work` : message,
+    );
+  }
+}
+
+/** Throws NOT_A_BUNDLE, MODULE_CHANGED and MODULE_INVALID. It runs the declarations of the bundle, in the realm. */
+export function loadBundle(bundle: string): LoadedModule {
+  const { evaluate, imported } = link(readBundle(bundle));
+  const declarations = declarationsOf(evaluate, imported);
+  const places = new Map(declarations.operations.map(({ kind }, at) => [kind, at]));
+
+  function apply(context: Context, kind: string, json: JsonObject): Outcome {
+    const at = places.get(kind);
+    if (at === undefined) return refuse('NO_SUCH_OPERATION', kind);
+    return withModule(evaluate, context.state, module => {
+      const { schema, signers, apply } = module.operations[at];
+      const payload = parsed(schema, json);
+      if (!payload.ok) return refuse('BAD_PAYLOAD', payload.error.pointer);
+      const run = begin({ declarations, view: context, operation: context, module });
+      if (signers !== undefined) {
+        const wanted = signers(contextIn(context), copyIn(payload.value));
+        if (run.refusal !== null || wanted?.ok === false) return run.refusal ?? outcomeOf(wanted, declarations);
+        const signed = sign(context, kind, toJson(shapeIn(schema), payload.value), copyOut(wanted));
+        if (!signed.ok || signed.missing > 0) return signed;
+      }
+      const returned = apply(contextIn(context), copyIn(payload.value));
+      return run.refusal ?? outcomeOf(returned, declarations);
+    });
+  }
+
+  const query: LoadedModule['query'] = (given, name, json) => {
+    const view = { ...given, state: limited(given.state, QUERY_WEIGHT_MAX) };
+    try {
+      return withModule(evaluate, view.state, module => {
+        const { params, result, answer } = module.queries[declarations.queries.findIndex(each => each.name === name)];
+        const input = parsed(params, json);
+        if (!input.ok) return err({ code: 'INVALID_PARAMS', message: input.error.message });
+        begin({ declarations, view, operation: null, module });
+        return ok(jsonOf(shapeIn(result), answer(viewIn(view), copyIn(input.value))));
+      });
+    } catch (error) {
+      if (error instanceof FaultError) throw error;
+      if (error instanceof AccessLimitError)
+        return err({ code: 'TOO_MUCH_WORK', message: `${name} needs more work than a query may do` });
+      return err({ code: 'MODULE_FAILED', message: `${name} has failed: ${(error as Error).message}` });
+    }
+  };
+
+  return { hash: hashOf(bundle), bundle, declarations, apply, query };
+}

@@ -1,0 +1,61 @@
+/** What a bundle declares, as plain JSON. Clients, gateways, exports and pages follow from it, and run no bundle. */
+import type { EventAttributes } from '../../../ledger/module/module.ts';
+import type { Shape } from '../../../ledger/types/shape.ts';
+
+export interface Declarations {
+  readonly name: string;
+  readonly text: string;
+  readonly operations: readonly DeclaredOperation[];
+  readonly queries: readonly DeclaredQuery[];
+  readonly state: readonly DeclaredEntry[];
+  /** By kind. It has `NAME.signed` if an operation has signers. */
+  readonly events: Readonly<Record<string, EventAttributes>>;
+  /** A sentence for each code, also for those of the calls that it imports. */
+  readonly refusals: Readonly<Record<string, string>>;
+  readonly tables: readonly DeclaredTable[];
+}
+
+export interface DeclaredOperation {
+  readonly kind: string;
+  readonly text: string;
+  readonly payload: Shape;
+  /** Whether it takes effect only once several members have sent it. */
+  readonly hasSigners: boolean;
+}
+
+export interface DeclaredQuery {
+  readonly name: string;
+  readonly text: string;
+  readonly params: Shape;
+  readonly result: Shape;
+}
+
+export interface DeclaredEntry {
+  /** The form of its keys, such as `credit/letter/<id>`. */
+  readonly key: string;
+  readonly text: string;
+  readonly value: Shape;
+  /** The shapes that its migrations read, the oldest first. */
+  readonly earlier: readonly Shape[];
+  readonly isListed: boolean;
+}
+
+/** Its rows follow from events alone. Its columns are their attributes. */
+export interface DeclaredTable {
+  readonly name: string;
+  readonly text: string;
+  /** Attributes that all its events have. Without any, each event adds a row. */
+  readonly key: readonly string[];
+  /** Each sets the columns of its attributes in the row with its key, and adds that row if it is missing. */
+  readonly events: readonly string[];
+  readonly deletedBy: readonly string[];
+}
+
+/** What all keys of a form begin with. */
+export const prefixOf = (form: string): string => form.split('<', 1)[0]!;
+
+export const hasForm = (key: string, form: string): boolean =>
+  form.includes('<') ? key.startsWith(prefixOf(form)) : key === form;
+
+/** Keys of the state are printable ASCII, so any other character is written as in a URL. */
+export const escapeKey = (key: string): string => key.replace(/[^!-$&-~]/gu, encodeURIComponent);
