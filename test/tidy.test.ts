@@ -189,7 +189,7 @@ const ADAPTERS: readonly { library: RegExp; file: RegExp }[] = [
   { library: /^@ethereumjs\/(?!rlp)/, file: /^modules\/evm\/machine\/version-6\// },
   { library: /^viem/, file: /^modules\/evm\/(abi\/|cli\/abi\.ts$)/ },
   { library: /^stream-json/, file: /^modules\/evm\/cli\/import\/json-stream\.ts$/ },
-  { library: /^acorn$/, file: /^modules\/installed\/realm\/(instrument|language)\.ts$/ },
+  { library: /^acorn$/, file: /^modules\/installed\/realm\/(instrument|language|parse|syntax)\.ts$/ },
   { library: /^sucrase$/, file: /^modules\/installed\/bundle\/pack\.ts$/ },
   { library: /^saxes$/, file: /^modules\/supply\/capture\/documents\/xml\.ts$/ },
   { library: /^(@grpc\/.+|protobufjs)$/, file: /^modules\/coordination\/gateway\/etcd\// },

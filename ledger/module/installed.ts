@@ -14,7 +14,7 @@ const RESERVED_NAMES: ReadonlySet<string> = new Set([
 
 export const MODULE_NAME_FORM = '1 to 24 lower-case letters, and not the name of a built-in module';
 export const isModuleName = (name: string): boolean => /^[a-z]{1,24}$/.test(name) && !RESERVED_NAMES.has(name);
-export const moduleName: Codec<string> = text(24, isModuleName, MODULE_NAME_FORM);
+const moduleName: Codec<string> = text(24, isModuleName, MODULE_NAME_FORM);
 
 /** The module that an operation, an event or a state key belongs to. */
 export const moduleNameOf = (kindOrKey: string): string => kindOrKey.split(/[./]/, 1)[0]!;

@@ -14,12 +14,13 @@ export type JsonObject = { readonly [name: string]: JsonValue };
 /** Lists and objects inside each other. It bounds the stack of whatever walks a value. */
 export const NESTING_MAX = 16;
 /** A larger value would have no proof. */
-export const JSON_BYTES_MAX = 512 * 1024;
+const JSON_BYTES_MAX = 512 * 1024;
 
 /** Every object inherits these, and programs rely on that. */
-const INHERITED = /^(constructor|hasOwnProperty|isPrototypeOf|propertyIsEnumerable|toLocaleString|toString|valueOf)$/;
+const INHERITED = 'constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString toString valueOf';
+const inherited: ReadonlySet<string> = new Set(INHERITED.split(' '));
 
-export const isFieldName = (name: string): boolean => /^[a-z][A-Za-z0-9]{0,63}$/.test(name) && !INHERITED.test(name);
+export const isFieldName = (name: string): boolean => /^[a-z][A-Za-z0-9]{0,63}$/.test(name) && !inherited.has(name);
 
 const fieldName = text(64, isFieldName, 'the name of a field, such as dueDate');
 const anyText = uninternedText(JSON_BYTES_MAX, () => true, '');

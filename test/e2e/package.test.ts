@@ -1,17 +1,18 @@
 /** Tests the tarball of a plain `npm pack`, installed in an empty folder. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, globSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { dirname, join } from 'node:path';
 import { build } from 'rolldown';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { walletFromMnemonic } from '../../client/wallet/wallet.ts';
-import { packedLibraries } from '../../scripts/compile.ts';
 import { lostFrom, RELEASED_SURFACES } from '../compat/surface.ts';
+import { copyKv } from '../modules/installed/kv-copy.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { eventually } from '../support/wait-until.ts';
 import { runCli } from '../unit/cli/run.ts';
 import { runNode } from './documented-code.ts';
+import { npm, packageIn } from './installed-package.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const SOURCE = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
@@ -35,32 +36,9 @@ registerHooks({
 `;
 
 const work = temporaryDirectory();
-const checkout = join(work, 'checkout');
-const app = join(work, 'app');
-const installed = join(app, 'node_modules', 'quorate');
-const tarball = join(checkout, `quorate-${SOURCE.version}.tgz`);
-/** Without a registry and with an empty cache. */
-const OFFLINE = ['--offline', '--cache', join(work, 'cache'), '--no-audit', '--no-fund'];
+const { app, installed, tarball, offline: OFFLINE, install } = packageIn(work);
 
-const npm = (cwd: string, ...args: readonly string[]): string =>
-  execFileSync('npm', args, { cwd, encoding: 'utf8', stdio: 'pipe' });
-
-beforeAll(() => {
-  // Packing replaces program/, from which other tests are running nodes. So pack a copy.
-  const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: ROOT });
-  for (const path of String(listed).trim().split('\n'))
-    if (existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(checkout, path));
-  // npm packs only what is really there. For the tools, links will do.
-  const packed = packedLibraries();
-  for (const path of globSync(['node_modules/[!@]*', 'node_modules/@*/*'], { cwd: ROOT })) {
-    mkdirSync(dirname(join(checkout, path)), { recursive: true });
-    if (packed.includes(path)) cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
-    else symlinkSync(join(ROOT, path), join(checkout, path));
-  }
-  expect(join(checkout, npm(checkout, 'pack', '--silent').trim())).toBe(tarball);
-  mkdirSync(app);
-  npm(app, 'install', '--prefix', app, ...OFFLINE, tarball);
-});
+beforeAll(install);
 
 /** Returns the files of the package, without its dependencies. */
 const files = () =>
@@ -174,6 +152,22 @@ describe('the command line', () => {
     );
   });
 
+  it('creates the project of a module, which passes its tests, builds, and has the right types', () => {
+    quorate(['module', 'new', 'counter']);
+    const project = join(app, 'counter');
+    expect(npm(project, 'test')).toMatch(/\bpass 2\b/);
+    expect(npm(project, 'run', 'build')).toMatch(/^hash [\da-f]{64}$/m);
+    runNode(project, [join(ROOT, 'node_modules/typescript/bin/tsc'), '--typeRoots', join(ROOT, 'node_modules/@types')]);
+  });
+
+  it('has a contract against which the rules of kv compile', () => {
+    quorate(['module', 'new', 'store']);
+    const project = join(app, 'store');
+    rmSync(join(project, 'module.test.ts'));
+    copyKv(project, 'store');
+    runNode(project, [join(ROOT, 'node_modules/typescript/bin/tsc'), '--typeRoots', join(ROOT, 'node_modules/@types')]);
+  });
+
   it('creates a wallet', () => {
     const { address, file } = JSON.parse(
       quorate(['wallet', 'create', 'carol', '--home', join(work, 'home'), '--json']),
@@ -226,6 +220,7 @@ describe('the client library', () => {
   const derive = `
     const { rpcClient, submitUntilFinal, verifyProof, walletFromMnemonic } = await import('quorate');
     const { transfer } = await import('quorate/tokens');
+    await import('quorate/module');
     const wallet = await walletFromMnemonic(${JSON.stringify(WORDS)});
     process.stdout.write(JSON.stringify({
       address: wallet.value.address,

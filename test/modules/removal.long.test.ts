@@ -22,17 +22,19 @@ function withoutLines(list: string, folders: readonly string[]): string {
   );
 }
 
+const INSTALLED = 'modules/installed';
 const DEMO = ['cli/demo', 'cli/commands/demo.ts'];
 const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', ...DEMO];
 
 test.each([
-  ['collections', ['modules/collections', ...EVM]],
+  ['collections', ['modules/collections', INSTALLED, ...EVM]],
   ['coordination', ['modules/coordination']],
   ['evm', EVM],
-  ['supply', ['modules/supply', ...EVM]],
+  ['supply', ['modules/supply', INSTALLED, ...EVM]],
   ['commit', ['modules/commit']],
   ['deals', ['modules/deals', 'modules/commit']],
-  ['kv', ['modules/kv', 'modules/coordination']],
+  ['kv', ['modules/kv', 'modules/coordination', INSTALLED]],
+  ['installed modules', [INSTALLED]],
 ])('the sources do without %s', (_, removed) => {
   const copy = temporaryDirectory();
   for (const path of [...SOURCES, 'package.json', 'tsconfig.json'])

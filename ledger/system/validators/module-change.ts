@@ -8,7 +8,7 @@ import { ascending, list, struct } from '../../types/codec.ts';
 import type { Height } from '../../types/ids.ts';
 
 /** A node keeps each in memory, and checks before each block that it has them. */
-export const MODULES_MAX = 64;
+const MODULES_MAX = 64;
 const VERSIONS_MAX = 1_000;
 
 const moduleVersion = struct<ModuleVersion>(moduleVersionFields);

@@ -5,7 +5,7 @@ import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 
 /** Somebody at each member has to read it. */
-export const BUNDLE_BYTES_MAX = 512 * 1024;
+const BUNDLE_BYTES_MAX = 512 * 1024;
 export const CONTRACT = 'quorate/module';
 
 export interface SourceFile {

@@ -2,7 +2,7 @@
  * How an installed module declares itself. Outside a ledger these only describe it, so that an application can import
  * the module's own operations and queries, and send them with their types.
  */
-import type { Context, ModuleState, Outcome, Refusal, StateReader } from '../../../ledger/module/contract.ts';
+import type { Address, Context, ModuleState, Outcome, Refusal, StateReader } from '../../../ledger/module/contract.ts';
 import { entry, type StateEntry } from '../../../ledger/module/entry.ts';
 import { installedPayload } from '../../../ledger/module/installed.ts';
 import { fromJson, Mismatch, toJson } from '../../../ledger/module/json.ts';
@@ -28,9 +28,11 @@ export interface Operation<P> {
   /** For clients: what the operation is about, in the message of a refusal. */
   subject?(payload: P): string;
   /** For clients: names the setting that it overwrites, if it does nothing else. */
-  overwrites?(payload: P, sender: Context['sender']['address']): string;
+  overwrites?(payload: P, sender: Address): string;
   /** For clients: whether what it writes expires, so that it is sent again to renew that. */
   expires?(payload: P): boolean;
+  /** Only for built-in modules. */
+  isIdempotencyKey?(payload: P, sender: Address): boolean;
 }
 
 /** The same values, encoded as their JSON. */

@@ -1,7 +1,6 @@
 /** What a bundle gets when it imports `quorate/module`. client/index.ts has the same names, with their types. */
 import { sha256Hex } from '#crypto';
 import { isModuleName } from '../../../ledger/module/installed.ts';
-import { type Outcome, refuse } from '../../../ledger/module/operation.ts';
 import { memberExists } from '../../../ledger/system/members/member.ts';
 import { tokens } from '../../../ledger/system/tokens/module.ts';
 import { AMOUNT_MAX, balanceOf } from '../../../ledger/system/tokens/token.ts';
@@ -74,7 +73,7 @@ function payAsModule(_context: unknown, given: unknown): unknown {
     typeof amount === 'bigint' && amount >= 0n && amount <= AMOUNT_MAX,
     'an amount is a bigint from 0 to 2^128 - 1',
   );
-  const outcome: Outcome = token.isWellFormed() ? pay(context, { from, to, token, amount }) : refuse('UNKNOWN_TOKEN');
+  const outcome = pay(context, { from, to, token, amount });
   if (!outcome.ok) run.refusal ??= outcome;
   return outcome.ok ? DONE : copyIn(outcome);
 }

@@ -6,7 +6,7 @@ import { assert } from '../../../ledger/types/assert.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { type DeclaredEntry, escapeKey, hasForm, prefixOf } from '../rules/declarations.ts';
 import { KeyIndex } from '../rules/key-index.ts';
-import { expose, listOf, newRecord, type Untyped } from './intrinsics.ts';
+import { deep, expose, listOf, newRecord, type Untyped } from './intrinsics.ts';
 import { charge, compared } from './meter.ts';
 import { running, runningOperation } from './run.ts';
 import { seal, shapeIn } from './types.ts';
@@ -133,7 +133,7 @@ function path(this: unknown, ...parts: unknown[]): string {
   return pathOf(partsIn(this), parts);
 }
 
-seal(Entry, { get: expose(get), set: expose(set), list: expose(list), path: expose(path) });
+seal(Entry, { get: expose(deep(get)), set: expose(deep(set)), list: expose(deep(list)), path: expose(path) });
 
 const creating = (isListed: boolean): object =>
   expose((type, path) => new Entry({ shape: shapeIn(type), path, isListed }));

@@ -2,11 +2,12 @@
  * Rewrites a file of a bundle into the body of a function that counts its own work. Lines stay where they are, for
  * stack traces. Where the probes go, and what they count, is part of the rules.
  */
-import { type AnyNode, type Function as FunctionNode, type Identifier, type Literal, parse } from 'acorn';
-import { invalidModule } from '../bundle/format.ts';
-import { CONSTRUCTORS, GLOBALS } from './intrinsics.ts';
-import { choicesIn, missingGlobal, RESERVED, refusalOf } from './language.ts';
-import { FRAME_SIZE, OBJECT_STEPS } from './meter.ts';
+import type { AnyNode, Function as FunctionNode, Identifier, Literal } from 'acorn';
+import { GLOBALS } from './intrinsics.ts';
+import { choicesIn, RESERVED } from './language.ts';
+import { FRAME_SIZE, gapSteps, OBJECT_STEPS } from './meter.ts';
+import { parseFile } from './parse.ts';
+import { assignedBy, childrenOf, declaredBy, isFunction, lineOf, type NodeOf, ownNodesOf, restsOf } from './syntax.ts';
 
 interface Import {
   readonly from: string;
@@ -31,87 +32,50 @@ const ENTERED = `${RESERVED}entered`;
 const DEFAULT = `${RESERVED}default`;
 export const PARAMETERS: readonly string[] = [PROBES, PATTERN, IMPORTS, ...Object.keys(GLOBALS)];
 
-/** V8 compiles a function when it is first called, on the stack that is left then. */
-const NESTING_MAX = 200;
-
-type NodeOf<T extends AnyNode['type']> = Extract<AnyNode, { readonly type: T }>;
-
-const isNode = (value: unknown): value is AnyNode => typeof (value as AnyNode | null)?.type === 'string';
-
-/** The key and the value of `{ a }` are at the same place, and count once. */
-const childrenOf = (node: AnyNode): AnyNode[] =>
-  node.type === 'Property' && node.shorthand
-    ? [node.value]
-    : [...new Set(Object.values(node).flat().filter(isNode))].sort((a, b) => a.start - b.start);
-
-const isFunction = (node: AnyNode): node is AnyNode & FunctionNode => node.type.includes('Function');
 const isLoop = (node: AnyNode): boolean => /^(For|While|DoWhile)/.test(node.type);
-const isCreating = (node: AnyNode): boolean => isFunction(node) || /^(Object|Array)Expression$/.test(node.type);
 
-/** The nodes below one, without those inside the functions there. */
-const ownNodesOf = (node: AnyNode): AnyNode[] =>
-  childrenOf(node).flatMap(child => (isFunction(child) ? [child] : [child, ...ownNodesOf(child)]));
+function ownStepsOf(node: AnyNode): number {
+  if (node.type === 'ArrayPattern') return 1 + node.elements.length;
+  if (node.type === 'Property' && node.key.type === 'Literal') return 1 + gapSteps(node.key.value);
+  return isFunction(node) || /^(Object|Array)Expression$/.test(node.type) ? OBJECT_STEPS : 1;
+}
 
 /** A call, or an iteration, is charged for all its code, whichever branches it takes. */
-const stepsOf = (node: AnyNode): number =>
-  ownNodesOf(node).reduce((sum, each) => sum + (isCreating(each) ? OBJECT_STEPS : 1), 1);
+const stepsOf = (node: AnyNode): number => ownNodesOf(node).reduce((sum, each) => sum + ownStepsOf(each), 1);
 
 const frameOf = (node: AnyNode): number => FRAME_SIZE + ownNodesOf(node).length;
 
-/** What a pattern declares or assigns to. */
-function targetsOf(pattern: AnyNode): AnyNode[] {
-  if (pattern.type === 'Property') return targetsOf(pattern.value);
-  if (pattern.type === 'AssignmentPattern') return targetsOf(pattern.left);
-  return /Pattern|RestElement/.test(pattern.type) ? childrenOf(pattern).flatMap(targetsOf) : [pattern];
+/** The code that charges for those copies, as a list. Empty if there are none. */
+function chargeForRests(patterns: readonly AnyNode[]): string {
+  const rests = patterns.flatMap(restsOf).map(rest => `${PROBES}.copied(${(rest as Identifier).name})`);
+  return rests.length === 0 ? '' : `[${rests.join(', ')}]`;
 }
 
-const restsOf = (pattern: AnyNode): AnyNode[] => ownNodesOf(pattern).filter(each => each.type === 'RestElement');
-
-function declaredBy(node: AnyNode): string[] {
-  const patterns: AnyNode[] = isFunction(node) ? [...node.params, ...(node.id ? [node.id] : [])] : [];
-  if (node.type === 'VariableDeclarator') patterns.push(node.id);
-  if (node.type.startsWith('Import') && 'local' in node) patterns.push(node.local);
-  return patterns.flatMap(targetsOf).map(target => (target as Identifier).name);
-}
-
-/** Whether an identifier is a variable, and no name of a field, a label, an import or an export. */
-function isVariable(node: Identifier, parent: AnyNode): boolean {
-  if (parent.type === 'MemberExpression') return parent.object === node || parent.computed;
-  if (parent.type === 'Property') return parent.value === node || parent.computed;
-  return !parent.type.endsWith('Specifier') && !('label' in parent && parent.label === node);
-}
-
-function assignedBy(node: AnyNode): AnyNode[] {
-  if (node.type === 'UpdateExpression') return [node.argument];
-  if (node.type === 'AssignmentExpression') return targetsOf(node.left);
-  return node.type === 'ForOfStatement' && node.left.type !== 'VariableDeclaration' ? targetsOf(node.left) : [];
-}
+const rightProbeOf = ({ operator }: { readonly operator: string }): string =>
+  /<<|>>/.test(operator) ? 'shift' : 'primitive';
 
 const nameOf = (node: Identifier | Literal): string => (node.type === 'Identifier' ? node.name : String(node.value));
 
+/** Null for `import * as`. */
+function importedName(specifier: NodeOf<'ImportDeclaration'>['specifiers'][number]): string | null {
+  if (specifier.type === 'ImportNamespaceSpecifier') return null;
+  return specifier.type === 'ImportSpecifier' ? nameOf(specifier.imported) : 'default';
+}
+
 class Instrumenter {
-  readonly #path: string;
   readonly #source: string;
-  readonly #declared = new Set(['undefined', 'NaN', 'Infinity']);
-  readonly #used: (readonly [node: Identifier, parent: AnyNode])[] = [];
   readonly #assigned = new Set<AnyNode>();
-  /** Those whose copy is charged: of parameters, and in the patterns of declarations. */
-  readonly #countedRests = new Set<AnyNode>();
   readonly #imports: Import[] = [];
   readonly #bindings: string[] = [];
   readonly #exports = new Map<string, string>();
   /** Of the function that is being rewritten. */
   #frame = 0;
 
-  constructor(path: string, source: string) {
-    this.#path = path;
+  constructor(source: string) {
     this.#source = source;
   }
 
-  run(): Instrumented {
-    const program = this.#parse();
-    this.#check(program, null, 0);
-    for (const [node, parent] of this.#used) this.#checkGlobal(node, parent);
+  run(program: AnyNode): Instrumented {
     this.#frame = frameOf(program);
     const code = this.#splice(program);
     const exported = [...this.#exports].map(([name, value]) => `${JSON.stringify(name)}: ${value}`).join(', ');
@@ -119,56 +83,13 @@ class Instrumenter {
     return { body: `'use strict'; ${body}`, imports: this.#imports, exports: [...this.#exports.keys()] };
   }
 
-  #parse(): AnyNode {
-    try {
-      return parse(this.#source, { ecmaVersion: 2025, sourceType: 'module', allowHashBang: false });
-    } catch (error) {
-      throw invalidModule(`${this.#path}: ${(error as Error).message}`);
-    }
-  }
-
-  #lineOf(node: AnyNode): number {
-    return this.#source.slice(0, node.start).split('\n').length;
-  }
-
-  #refuse(node: AnyNode, what: string): never {
-    throw invalidModule(`${this.#path}:${this.#lineOf(node)}: a module cannot use ${what}`);
-  }
-
-  #check(node: AnyNode, parent: AnyNode | null, depth: number): void {
-    const refusal = depth > NESTING_MAX ? 'code that is nested so deeply' : refusalOf(node, parent);
-    if (refusal !== null) this.#refuse(node, refusal);
-    for (const name of declaredBy(node)) {
-      if (Object.hasOwn(CONSTRUCTORS, name)) this.#refuse(node, `${name} as a name of its own`);
-      this.#declared.add(name);
-    }
-    if (node.type === 'Identifier' && isVariable(node, parent!)) this.#used.push([node, parent!]);
-    for (const target of assignedBy(node)) this.#assigned.add(target);
-    if (node.type === 'VariableDeclaration' && parent?.type !== 'ForOfStatement')
-      for (const { id } of node.declarations) for (const rest of restsOf(id)) this.#countedRests.add(rest);
-    if (node.type === 'RestElement') {
-      const isCounted = isFunction(parent!) || this.#countedRests.has(node);
-      if (!isCounted || node.argument.type !== 'Identifier') this.#refuse(node, '`...` here: move it to a `const`');
-    }
-    for (const child of childrenOf(node)) this.#check(child, node, depth + 1);
-  }
-
-  /** It does not look at scopes. What it misses fails in the realm, in the same way on every node. */
-  #checkGlobal(node: Identifier, parent: AnyNode): void {
-    const { name } = node;
-    if (this.#declared.has(name)) return;
-    if (!Object.hasOwn(GLOBALS, name)) this.#refuse(node, missingGlobal(name));
-    if (parent.type !== 'MemberExpression' || parent.computed) return;
-    const field = (parent.property as Identifier).name;
-    if (!Object.hasOwn(GLOBALS[name] as object, field)) this.#refuse(node, missingGlobal(`${name}.${field}`));
-  }
-
   /** The source of a node, with each child as `rewrite` returns it. */
   #splice(node: AnyNode, rewrite: (child: AnyNode) => string = child => this.#rewrite(child)): string {
     let code = '';
     let at = node.start;
     for (const child of childrenOf(node)) {
-      code += this.#source.slice(at, child.start) + rewrite(child);
+      // A probe must not run into a keyword, as in `case'a'`.
+      code += this.#source.slice(at, child.start).replace(/\w$/, '$& ') + rewrite(child);
       at = child.end;
     }
     return code + this.#source.slice(at, node.end);
@@ -184,9 +105,11 @@ class Instrumenter {
   }
 
   #rewrite(node: AnyNode): string {
+    for (const target of assignedBy(node)) this.#assigned.add(target);
     if (isFunction(node)) return this.#function(node);
     if (isLoop(node)) {
-      const begin = `${PROBES}.repeat(${stepsOf(node)}, ${ENTERED});`;
+      const rests = chargeForRests(node.type === 'ForOfStatement' ? [node.left] : []);
+      const begin = `${PROBES}.repeat(${stepsOf(node)}, ${ENTERED}); ${rests};`;
       return this.#around(node, (node as NodeOf<'WhileStatement'>).body, code => `{ ${begin} ${code} }`);
     }
     switch (node.type) {
@@ -206,7 +129,7 @@ class Instrumenter {
         return this.#binary(node);
       case 'AssignmentExpression':
         if (/^(&&|\|\||\?\?)?=$/.test(node.operator)) return this.#splice(node);
-        return `${PROBES}.primitive(${PROBES}.sized(${this.#operands(node, null, /<<|>>/.test(node.operator) ? 'shift' : 'primitive')}))`;
+        return `${PROBES}.primitive(${PROBES}.sized(${this.#operands(node, null, rightProbeOf(node))}))`;
       case 'UnaryExpression':
         return /^[-+~]$/.test(node.operator)
           ? this.#splice(node, child => this.#probed('primitive', child))
@@ -214,7 +137,7 @@ class Instrumenter {
       case 'MemberExpression':
         return this.#member(node);
       case 'Property':
-        return node.computed ? this.#around(node, node.key, code => `${PROBES}.key((${code}))`) : this.#splice(node);
+        return node.computed ? this.#around(node, node.key, code => `${PROBES}.field((${code}))`) : this.#splice(node);
       case 'SwitchCase':
         return node.test ? this.#around(node, node.test, code => `${PROBES}.compared((${code}))`) : this.#splice(node);
       case 'ArrayExpression':
@@ -225,8 +148,8 @@ class Instrumenter {
       case 'NewExpression':
         return this.#spreading(node, 'pushed');
       case 'VariableDeclarator': {
-        const rests = restsOf(node.id).map(rest => this.#probed('copied', (rest as NodeOf<'RestElement'>).argument));
-        return rests.length === 0 ? this.#splice(node) : `${this.#splice(node)}, {} = [${rests.join(', ')}]`;
+        const rests = chargeForRests(node.init ? [node.id] : []);
+        return this.#splice(node) + (rests && `, {} = ${rests}`);
       }
       case 'AssignmentPattern':
         // The default of a parameter is evaluated before the body of its function.
@@ -250,8 +173,12 @@ class Instrumenter {
   #function(node: AnyNode & FunctionNode): string {
     const outer = this.#frame;
     this.#frame = frameOf(node);
+    // Arguments are paid for by the caller.
+    const rests = chargeForRests(node.params.filter(({ type }) => type !== 'RestElement'));
     const code = this.#around(node, node.body, body =>
-      node.expression ? this.#countedExpression(stepsOf(node), body) : `{ ${this.#counted(node, body)} }`,
+      node.expression
+        ? this.#countedExpression(stepsOf(node), rests === '' ? body : `${rests}, (${body})`)
+        : `{ ${this.#counted(node, `${rests}; ${body}`)} }`,
     );
     this.#frame = outer;
     return code;
@@ -278,17 +205,14 @@ class Instrumenter {
       const lines = this.#source.slice(left.end, right.start).replace(/[^\n]/g, '');
       return `${PROBES}.power((${this.#rewrite(left)}),${lines} (${this.#rewrite(right)}))`;
     }
-    return `${PROBES}.sized(${this.#operands(node, 'primitive', /<<|>>/.test(operator) ? 'shift' : 'primitive')})`;
+    return `${PROBES}.sized(${this.#operands(node, 'primitive', rightProbeOf(node))})`;
   }
 
   #member(node: NodeOf<'MemberExpression'>): string {
-    const isAssigned = this.#assigned.has(node);
-    if (node.computed && isAssigned)
+    if (!node.computed) return this.#splice(node);
+    if (this.#assigned.has(node))
       return this.#splice(node, child => this.#probed(child === node.object ? 'target' : 'slot', child));
-    if (node.computed) return this.#around(node, node.property, code => `${PROBES}.key((${code}))`);
-    if (isAssigned && (node.property as Identifier).name === 'length')
-      this.#refuse(node, 'an assignment to `length`: use splice');
-    return this.#splice(node);
+    return this.#around(node, node.property, code => `${PROBES}.key((${code}))`);
   }
 
   #spreading(node: AnyNode, probe: string): string {
@@ -304,7 +228,7 @@ class Instrumenter {
       from: String(source.value),
       names,
       isWhole: wanted.includes(null),
-      line: this.#lineOf(source),
+      line: lineOf(this.#source, source),
     });
     return `${IMPORTS}[${this.#imports.length - 1}]`;
   }
@@ -314,13 +238,7 @@ class Instrumenter {
     const lines = (end: number): string => this.#source.slice(node.start, end).replace(/[^\n]/g, '');
     const field = (file: string, name: string): string => `${file}[${JSON.stringify(name)}]`;
     if (node.type === 'ImportDeclaration') {
-      const names = node.specifiers.map(each =>
-        each.type === 'ImportSpecifier'
-          ? nameOf(each.imported)
-          : each.type === 'ImportDefaultSpecifier'
-            ? 'default'
-            : null,
-      );
+      const names = node.specifiers.map(importedName);
       const file = this.#imported(node.source, names);
       for (const [i, { local }] of node.specifiers.entries())
         this.#bindings.push(`const ${local.name} = ${names[i] === null ? file : field(file, names[i]!)}; `);
@@ -355,4 +273,5 @@ class Instrumenter {
 }
 
 /** Throws MODULE_INVALID, with the line, for code that a module cannot use. */
-export const instrument = (path: string, source: string): Instrumented => new Instrumenter(path, source).run();
+export const instrument = (path: string, source: string): Instrumented =>
+  new Instrumenter(source).run(parseFile(path, source));

@@ -14,6 +14,7 @@ import {
   copied,
   enter,
   FRAME_SIZE,
+  field,
   leave,
   OBJECT_STEPS,
   primitive,
@@ -27,6 +28,8 @@ export type Untyped = any;
 type Callable = (this: Untyped, ...args: Untyped[]) => unknown;
 /** Charges for a call before it is made, and may replace its arguments. */
 type Cost = (self: Untyped, args: Untyped[]) => void;
+
+const DEEP_FRAME_SIZE = 1_024;
 
 export const context = createContext(constants.DONT_CONTEXTIFY, { codeGeneration: { strings: false, wasm: false } });
 
@@ -53,6 +56,12 @@ function adopt<F extends object>(fn: F, statics: object = {}): F {
   Reflect.deleteProperty(fn, 'length');
   return Object.freeze(Object.assign(Object.setPrototypeOf(fn, real.Function.prototype), statics));
 }
+
+/** For a function of the host that calls the bundle again from deep inside. */
+export const deep = (fn: Callable): Callable =>
+  function (...args) {
+    return leave(enter(0, DEEP_FRAME_SIZE), DEEP_FRAME_SIZE, fn.apply(this, args));
+  };
 
 /** Makes a function of the host callable in the realm. It must return only values of the realm. */
 export function expose(fn: Callable, statics?: object): Callable {
@@ -105,11 +114,14 @@ const byIndexes: Cost = (self, args) => {
 
 /** For the items of a list that will be copied into another. */
 function flattened(item: unknown): unknown {
-  charge(Array.isArray(item) ? lengthOf(item) : 1);
+  charge(Array.isArray(item) ? 4 * lengthOf(item) : 4);
   return item;
 }
 
-const hostList = (list: readonly unknown[]): unknown[] => Array.from({ length: lengthOf(list) }, (_, i) => list[i]);
+function hostList(list: readonly unknown[]): unknown[] {
+  linear(list, []);
+  return [...list];
+}
 
 const byText = (a: unknown, b: unknown): number => compareText(String(primitive(a)), String(primitive(b)));
 
@@ -167,12 +179,12 @@ const arrayMethods: Record<string, Callable> = {
       chargeText(self.length * String(primitive(separator)).length);
     },
   }),
-  sort(compare) {
+  sort: deep(function (compare) {
     return sortInto(this, this, compare);
-  },
-  toSorted(compare) {
+  }),
+  toSorted: deep(function (compare) {
     return sortInto(newList(), this, compare);
-  },
+  }),
 };
 
 function checkedText(self: unknown, args: unknown[]): string {
@@ -222,11 +234,12 @@ const collectionCosts: Readonly<Record<string, Cost>> = {
 const bytesPrototype = Object.getPrototypeOf(RealmBytes.prototype);
 const digits: Cost = (self, args) => {
   primitives(self, [self, ...args]);
-  assert(
-    args[0] === undefined || typeof self === 'bigint' || Number.isSafeInteger(self),
-    'only an integer has a radix',
-  );
-  charge(typeof self === 'bigint' ? BIGINT_BITS_MAX / OBJECT_STEPS : OBJECT_STEPS);
+  charge(typeof self === 'bigint' ? BIGINT_BITS_MAX / OBJECT_STEPS : 2 * OBJECT_STEPS);
+};
+/** The digits of a fraction in another base are not specified. */
+const inRadix: Cost = (self, args) => {
+  assert(args[0] === undefined || Number.isSafeInteger(self), 'only an integer can be written in another base');
+  digits(self, args);
 };
 
 /** For `new`, and for `instanceof`. */
@@ -299,8 +312,8 @@ export const GLOBALS: Readonly<Record<string, unknown>> = {
         'entries freeze keys values': (_, [object]) => copied(object),
         hasOwn: (_, [, key]) => primitive(key),
         fromEntries: (_, args) => {
-          args[0] = hostList(spread(args[0])).map((pair: Untyped) => [primitive(pair[0]), pair[1]]);
-          charge(2 * OBJECT_STEPS * args[0].length);
+          args[0] = hostList(spread(args[0])).map((pair: Untyped) => [field(pair[0]), pair[1]]);
+          charge(OBJECT_STEPS * args[0].length);
         },
       }),
     ),
@@ -331,7 +344,7 @@ restrict(bytesPrototype, metered(bytesPrototype, { 'at fill slice': byIndexes, '
 restrict(real.String.prototype, stringMethods, ['length']);
 restrict(real.Map.prototype, metered(real.Map.prototype, { ...collectionCosts, get: keyed, set: added }), ['size']);
 restrict(real.Set.prototype, metered(real.Set.prototype, { ...collectionCosts, add: added }), ['size']);
-restrict(real.Number.prototype, metered(real.Number.prototype, { 'toFixed toString': digits }));
+restrict(real.Number.prototype, metered(real.Number.prototype, { toFixed: digits, toString: inRadix }));
 restrict(real.BigInt.prototype, metered(real.BigInt.prototype, { toString: digits }));
 for (const prototype of real.iterators) {
   adopt(prototype.next);

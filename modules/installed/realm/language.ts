@@ -1,7 +1,8 @@
 /** The part of JavaScript that a bundle may use: what gives the same result on every node, and can be counted. */
-import type { AnyNode, Literal } from 'acorn';
+import type { AnyNode, Identifier, Literal } from 'acorn';
 import { CONSTRUCTORS } from './intrinsics.ts';
 import { BIGINT_BITS_MAX } from './meter.ts';
+import { assignedBy, restsOf } from './syntax.ts';
 
 /** The names that the instrumented code adds begin with it. */
 export const RESERVED = '$$';
@@ -46,6 +47,9 @@ export function choicesIn({ pattern, flags }: NonNullable<Literal['regex']>): nu
 
 const isNull = (node: AnyNode): boolean => node.type === 'Literal' && node.raw === 'null';
 
+const isLength = (node: AnyNode): boolean =>
+  node.type === 'MemberExpression' && !node.computed && (node.property as Identifier).name === 'length';
+
 function literalReason({ regex, value }: Literal): string | null {
   if (typeof value === 'bigint' && value >> BigInt(BIGINT_BITS_MAX) > 0n)
     return `an integer of more than ${BIGINT_BITS_MAX} bits`;
@@ -58,7 +62,12 @@ export function refusalOf(node: AnyNode, parent: AnyNode | null): string | null 
   if (!ALLOWED.has(node.type)) return REASONS[node.type] ?? `this syntax (${node.type})`;
   if (('async' in node && node.async) || ('await' in node && node.await)) return ASYNC;
   if ('generator' in node && node.generator) return 'generators: return a list';
+  if (assignedBy(node).some(isLength)) return 'an assignment to `length`: use splice';
+  if ('left' in node && assignedBy(node).length > 0 && restsOf(node.left).length > 0)
+    return '`...` in the pattern of an assignment: declare it with `const`';
   switch (node.type) {
+    case 'RestElement':
+      return node.argument.type === 'Identifier' ? null : '`...` before a pattern';
     case 'Identifier':
       return node.name.startsWith(RESERVED) || ['constructor', '__proto__', 'arguments', 'eval'].includes(node.name)
         ? `the name ${node.name}`

@@ -96,9 +96,19 @@ export function spread(value: unknown): readonly unknown[] {
   return items;
 }
 
+/** V8 keeps the fields of an object that are named by small numbers in a list, with all the gaps between them. */
+const GAP_MAX = 2_048;
+
+export function gapSteps(name: unknown): number {
+  const index = typeof name === 'string' && !(name.charCodeAt(0) <= 0x39) ? 0 : Number(name);
+  return index > 0 ? Math.floor(Math.min(index, GAP_MAX)) : 0;
+}
+
 /** Charges for going through the fields of a value. */
 export function copied<T>(value: T): T {
-  if (value !== null && value !== undefined) charge(OBJECT_STEPS * bounded(Object.keys(value).length));
+  if (value === null || value === undefined) return value;
+  const names = Object.keys(value);
+  charge(2 * OBJECT_STEPS * bounded(names.length) + names.reduce((most, name) => Math.max(most, gapSteps(name)), 0));
   return value;
 }
 
@@ -106,6 +116,12 @@ export function copied<T>(value: T): T {
 function key(name: unknown): unknown {
   if (name === 'constructor') throw new TypeError('"constructor" cannot be a key of an object: use a Map');
   return primitive(name);
+}
+
+/** For a key that may be new in an object. */
+export function field(name: unknown): unknown {
+  charge(OBJECT_STEPS + gapSteps(key(name)));
+  return name;
 }
 
 /** `Math.pow` differs in its last digit between platforms, so only exact results are allowed. */
@@ -130,6 +146,7 @@ export const probes = {
   spread,
   copied,
   key,
+  field,
   power,
   /** Begins an iteration of a loop in the function that has `entered`. */
   repeat(count: number, entered: number): void {
@@ -154,10 +171,11 @@ export const probes = {
   /** A list that grew by more than one item would allocate without being counted. */
   slot(name: unknown): unknown {
     const object = targets.pop();
-    if (Array.isArray(object) && !(typeof name === 'number' && name <= object.length))
+    if (!Array.isArray(object) && !ArrayBuffer.isView(object)) return field(name);
+    if (typeof name !== 'number' || name > (object as unknown[]).length)
       throw new TypeError('a list can only be written at an index up to its length');
-    charge(OBJECT_STEPS);
-    return key(name);
+    charge(2);
+    return name;
   },
   /** Whatever is thrown becomes an error of the host, which has a stack trace. */
   thrown(value: unknown): Error {

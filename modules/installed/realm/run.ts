@@ -54,6 +54,9 @@ const stackFault = (): FaultError =>
     hint: 'start it without --stack-size',
   });
 
+/** Enough to lead from the check of a nested value back into the bundle. */
+const TRACE_FRAMES = 64;
+
 /** Says where in the bundle an exception has come from. */
 function located(error: Untyped): unknown {
   if (error?.name === 'RangeError' && /^Maximum call stack/.test(error.message)) return stackFault();
@@ -72,6 +75,8 @@ export const FILE_SCHEME = 'bundle:';
 export function withModule<T>(evaluate: () => void, state: ModuleState, use: (module: Untyped) => T): T {
   assert(state instanceof Overlay, 'a module runs only under a meter');
   startCounting(state.meter);
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = TRACE_FRAMES;
   declared = [];
   try {
     evaluate();
@@ -80,6 +85,7 @@ export function withModule<T>(evaluate: () => void, state: ModuleState, use: (mo
   } catch (error) {
     throw located(error);
   } finally {
+    Error.stackTraceLimit = stackTraceLimit;
     current = null;
     declared = [];
   }

@@ -36,6 +36,7 @@ export function copyIn(value: unknown): Untyped {
 export function copyOut(value: Untyped, depth = 0): Untyped {
   charge(PART_STEPS);
   assert(typeof value !== 'function', 'a function is no value');
+  assert(typeof value !== 'string' || value.isWellFormed(), 'a text has half of a surrogate pair');
   if (typeof value !== 'object' || value === null) return compared(value);
   assert(depth < NESTING_MAX, 'a value is nested too deeply, or contains itself');
   if (isUint8Array(value)) {

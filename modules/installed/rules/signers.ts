@@ -46,12 +46,14 @@ export function sign(
 ): Outcome<{ readonly missing: number }> {
   const members = new Set(signers.members);
   const { needed = members.size, role = 'submit' } = signers;
-  assert(Number.isInteger(needed) && needed >= 1, 'signers must need at least one member');
   const { member } = sender;
   // An administrator can register an account in the name of any member.
   if (!members.has(member) || unconfirmed.get(state, sender.address) !== null) return refuse('NOT_A_SIGNER', member);
   if (!sender.roles.includes(role)) return refuse('NOT_AUTHORISED', sender.address);
-  assert(needed <= members.size, 'signers need more members than they name');
+  assert(
+    Number.isInteger(needed) && needed >= 1 && needed <= members.size,
+    'signers must need from one to all of their members',
+  );
   const module = moduleNameOf(kind);
   const request = sha256Hex(encode(jsonValue, [kind, payload]));
   const counts = (each: Signature): boolean =>

@@ -1,0 +1,57 @@
+/** Parses a file of a bundle, and refuses what `language.ts` does not allow. */
+import { type AnyNode, type Identifier, parse } from 'acorn';
+import { invalidModule } from '../bundle/format.ts';
+import { CONSTRUCTORS, GLOBALS } from './intrinsics.ts';
+import { missingGlobal, refusalOf } from './language.ts';
+import { childrenOf, declaredBy, lineOf } from './syntax.ts';
+
+/** V8 compiles a function when it is first called, on the stack that is left then. */
+const NESTING_MAX = 200;
+
+/** Whether an identifier is a variable, and no name of a field, a label, an import or an export. */
+function isVariable(node: Identifier, parent: AnyNode): boolean {
+  if (parent.type === 'MemberExpression') return parent.object === node || parent.computed;
+  if (parent.type === 'Property') return parent.value === node || parent.computed;
+  return !parent.type.endsWith('Specifier') && !('label' in parent && parent.label === node);
+}
+
+function parsed(path: string, source: string): AnyNode {
+  try {
+    return parse(source, { ecmaVersion: 2025, sourceType: 'module', allowHashBang: false });
+  } catch (error) {
+    throw invalidModule(`${path}: ${(error as Error).message}`);
+  }
+}
+
+/** Returns what is refused about a variable that the file does not declare; null if nothing. */
+function globalRefusal({ name }: Identifier, parent: AnyNode): string | null {
+  if (!Object.hasOwn(GLOBALS, name)) return missingGlobal(name);
+  if (parent.type !== 'MemberExpression' || parent.computed) return null;
+  const field = (parent.property as Identifier).name;
+  return Object.hasOwn(GLOBALS[name] as object, field) ? null : missingGlobal(`${name}.${field}`);
+}
+
+/** Throws MODULE_INVALID, with the line. It does not look at scopes: a global that it misses fails in the realm. */
+export function parseFile(path: string, source: string): AnyNode {
+  const declared = new Set(['undefined', 'NaN', 'Infinity']);
+  const used: (readonly [node: Identifier, parent: AnyNode])[] = [];
+
+  function check(node: AnyNode, refusal: string | null): void {
+    if (refusal !== null) throw invalidModule(`${path}:${lineOf(source, node)}: a module cannot use ${refusal}`);
+  }
+
+  function visit(node: AnyNode, parent: AnyNode | null, depth: number): void {
+    check(node, depth > NESTING_MAX ? 'code that is nested so deeply' : refusalOf(node, parent));
+    for (const name of declaredBy(node)) {
+      check(node, Object.hasOwn(CONSTRUCTORS, name) ? `${name} as a name of its own` : null);
+      declared.add(name);
+    }
+    if (node.type === 'Identifier' && isVariable(node, parent!)) used.push([node, parent!]);
+    for (const child of childrenOf(node)) visit(child, node, depth + 1);
+  }
+
+  const program = parsed(path, source);
+  visit(program, null, 0);
+  for (const [node, parent] of used) if (!declared.has(node.name)) check(node, globalRefusal(node, parent));
+  return program;
+}
