@@ -17,7 +17,7 @@ export const isModuleName = (name: string): boolean => /^[a-z]{1,24}$/.test(name
 const moduleName: Codec<string> = text(24, isModuleName, MODULE_NAME_FORM);
 
 /** The module that an operation, an event or a state key belongs to. */
-export const moduleNameOf = (kindOrKey: string): string => kindOrKey.split(/[./]/, 1)[0]!;
+export const moduleNameOf = (kindOrKey: string): string => /^[^./]*/.exec(kindOrKey)![0];
 
 /** Whether only an installed module can have this operation, event or state key. */
 export const isOfInstalledModule = (kindOrKey: string): boolean => isModuleName(moduleNameOf(kindOrKey));

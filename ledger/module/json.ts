@@ -14,10 +14,14 @@ import { formatTime, parseRfc3339 } from '../types/timestamp.ts';
 
 /** Decodes base64. Returns null unless it is the only spelling of its bytes, with padding. */
 export function fromBase64(text: string): Bytes | null {
+  if (text.length % 4 !== 0) return null;
+  const padding = text.endsWith('==') ? 2 : Number(text.endsWith('='));
+  // `Uint8Array.fromBase64` takes five times as long for a short text.
+  const bytes = new Uint8Array((3 * text.length) / 4 - padding);
   try {
-    const bytes = Uint8Array.fromBase64(text, { lastChunkHandling: 'strict' });
+    const { read, written } = bytes.setFromBase64(text, { lastChunkHandling: 'strict' });
     // The decoder skips white space.
-    return Math.ceil(bytes.length / 3) * 4 === text.length ? bytes : null;
+    return read === text.length && written === bytes.length ? bytes : null;
   } catch {
     return null;
   }

@@ -44,9 +44,9 @@ export const newRecord: () => Record<string, unknown> = real.record;
 export const newList: () => unknown[] = real.list;
 export const RealmBytes: Uint8ArrayConstructor = real.Uint8Array;
 
-export function listOf(items: Iterable<unknown>): unknown[] {
+export function listOf(items: readonly unknown[]): unknown[] {
   const list = newList();
-  for (const item of items) list[list.length] = item;
+  for (let i = 0; i < items.length; i++) list[i] = items[i];
   return list;
 }
 

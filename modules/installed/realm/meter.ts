@@ -104,11 +104,17 @@ export function gapSteps(name: unknown): number {
   return index > 0 ? Math.floor(Math.min(index, GAP_MAX)) : 0;
 }
 
-/** Charges for going through the fields of a value. */
+/** Returns the names of the fields of an object, and charges for going through them. */
+export function namesIn(object: object): string[] {
+  const names = Object.keys(object);
+  let gap = 0;
+  for (const name of names) gap = Math.max(gap, gapSteps(name));
+  charge(2 * OBJECT_STEPS * bounded(names.length) + gap);
+  return names;
+}
+
 export function copied<T>(value: T): T {
-  if (value === null || value === undefined) return value;
-  const names = Object.keys(value);
-  charge(2 * OBJECT_STEPS * bounded(names.length) + names.reduce((most, name) => Math.max(most, gapSteps(name)), 0));
+  if (value !== null && value !== undefined) namesIn(value);
   return value;
 }
 

@@ -9,7 +9,7 @@ import { bool, type Codec } from '../../../ledger/types/codec.ts';
 import { hash, height, isMemberId, memberId, timestamp } from '../../../ledger/types/ids.ts';
 import { shapeOf } from '../../../ledger/types/shape.ts';
 import { expose, type Untyped } from './intrinsics.ts';
-import { copied } from './meter.ts';
+import { namesIn } from './meter.ts';
 import { type CheckedShape, copyOut } from './values.ts';
 
 class Type {
@@ -45,7 +45,7 @@ function limit(value: unknown, max = Number.MAX_SAFE_INTEGER): number {
 
 function mapFields<T>(fields: Untyped, convert: (field: Untyped) => T): Record<string, T> {
   const converted: Record<string, T> = {};
-  for (const name of Object.keys(copied(fields))) {
+  for (const name of namesIn(fields)) {
     assert(name !== '__proto__', 'a field cannot be named __proto__');
     converted[name] = convert(fields[name]);
   }

@@ -52,10 +52,11 @@ export interface DeclaredTable {
 }
 
 /** What all keys of a form begin with. */
-export const prefixOf = (form: string): string => form.split('<', 1)[0]!;
+export const prefixOf = (form: string): string => (form.includes('<') ? form.slice(0, form.indexOf('<')) : form);
 
 export const hasForm = (key: string, form: string): boolean =>
   form.includes('<') ? key.startsWith(prefixOf(form)) : key === form;
 
 /** Keys of the state are printable ASCII, so any other character is written as in a URL. */
-export const escapeKey = (key: string): string => key.replace(/[^!-$&-~]/gu, encodeURIComponent);
+export const escapeKey = (key: string): string =>
+  /^[!-$&-~]*$/.test(key) ? key : key.replace(/[^!-$&-~]/gu, encodeURIComponent);
