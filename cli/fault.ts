@@ -16,8 +16,11 @@ const UNKNOWN_OUTCOME_CODES: readonly string[] = ['OUTCOME_UNKNOWN', 'NOT_FINAL_
 /** The error of a command that was typed wrongly. It ends with exit code 2. */
 export const usageError = (message: string, hint: string): FaultError => new FaultError({ code: USAGE, message, hint });
 
-export const exitCodeOf = ({ code }: Fault): number =>
-  USAGE_CODES.includes(code) ? EXIT_USAGE : UNKNOWN_OUTCOME_CODES.includes(code) ? EXIT_UNKNOWN : EXIT_FAILED;
+export function exitCodeOf({ code, data }: Fault): number {
+  // The ledger has refused it for good, and an installed module can do so with any code.
+  if ((data?.receipt as { readonly code?: string } | undefined)?.code === code) return EXIT_FAILED;
+  return USAGE_CODES.includes(code) ? EXIT_USAGE : UNKNOWN_OUTCOME_CODES.includes(code) ? EXIT_UNKNOWN : EXIT_FAILED;
+}
 
 /**
  * Formats a fault as `error: CODE: what happened; what to do`, always on one line. The message may contain text from a

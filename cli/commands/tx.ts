@@ -4,6 +4,7 @@ import type { Filter, Topics } from '../../client/api.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
 import { subscribe } from '../../client/rpc/subscribe.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
+import { isOwnRefusal } from '../../client/transactions/refusals.ts';
 import { waitUntilFinal } from '../../client/transactions/submit.ts';
 import { addSignature } from '../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../client/transactions/transaction-file.ts';
@@ -79,7 +80,9 @@ export function registerTx(program: Command): void {
       const { status, depth, finalityDepth } = known;
       const shown = status === 'included' ? { ...known, status: depthText({ depth: depth!, finalityDepth }) } : known;
       const explained = await Promise.all(context.modules.map(module => module.explain?.(rpc, known, output.json)));
-      const fields = output.json ? known : await toDisplayValue(shown, displayOf(context));
+      const { receipt, transaction } = known;
+      const isOwn = receipt !== null && isOwnRefusal(receipt.code, transaction.operations[receipt.operation]?.kind);
+      const fields = output.json ? known : await toDisplayValue(shown, { ...displayOf(context), isOwnRefusal: isOwn });
       const all: object = Object.assign({}, fields, ...explained);
       output.answer(all, () => indentedText(all));
     });

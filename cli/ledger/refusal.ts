@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FinalReceipt } from '../../client/api.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
-import { refusalText } from '../../client/transactions/refusals.ts';
+import { fetchRefusalText, isOwnRefusal, refusalText } from '../../client/transactions/refusals.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { addressOf, genesisId } from '../../ledger/genesis/genesis.ts';
 import type { Address } from '../../ledger/types/address.ts';
@@ -32,6 +32,12 @@ export function refusalHint(code: string, modules: readonly Pick<ModuleCli, 'hin
   return declared(`${kind} ${code}`) ?? HINTS[code] ?? declared(code) ?? `nothing was changed: ${refusalText(code)}`;
 }
 
+/** The kind decides what the code means. Undefined if the node does not tell. */
+async function refusedKind(rpc: Rpc, { transaction, operation }: FinalReceipt): Promise<string | undefined> {
+  const known = await rpc.call('tx_get', { id: transaction });
+  return known.ok ? known.value.transaction.operations[operation]?.kind : undefined;
+}
+
 /**
  * Explains why a recorded transaction had no effect. `operations` are those of the transaction, or empty if they are
  * not known.
@@ -45,7 +51,9 @@ export async function refusalOf(
   const { rpc, modules, idempotency } = context;
   const { code, operation, transaction, height } = receipt;
   const refused = operations[operation];
-  const kind = refused?.kind ?? 'operation';
+  const known = refused?.kind ?? (await refusedKind(rpc, receipt));
+  const isOwn = isOwnRefusal(code, known);
+  const kind = refused?.kind ?? (isOwn ? known! : 'operation');
   const token = refused && (await moduleOf(modules, kind)?.tokenOf?.(rpc, refused, operations));
   const fields = {
     ...(refused && fieldsOf(refused, modules)),
@@ -53,9 +61,10 @@ export async function refusalOf(
     code,
     concerns: receipt.concerns,
   };
-  const shown = (await toDisplayValue(fields, display)) as typeof fields;
+  const shown = (await toDisplayValue(fields, { ...display, isOwnRefusal: isOwn })) as typeof fields;
   const name = idempotency.keysIn(operations.slice(0, operation)).at(-1)?.name;
-  const reason = (await modules.find(({ reasons }) => reasons?.[code])?.reasons?.[code]?.(shown, rpc)) ?? null;
+  const explain = isOwn ? undefined : modules.find(({ reasons }) => reasons?.[code])?.reasons?.[code];
+  const reason = (await explain?.(shown, rpc)) ?? null;
   const concerns = reason !== null || shown.concerns === '' ? '' : ` (${shown.concerns})`;
   const what = `${kind}${concerns}${name === undefined ? '' : ` for ${name}`}`;
   return new FaultError({
@@ -63,7 +72,9 @@ export async function refusalOf(
     message:
       `${reason === null ? '' : `${reason}, so `}the ledger refused ${what} ` +
       `in transaction ${transaction} at height ${height}`,
-    hint: refusalHint(code, modules, kind),
+    hint: isOwn
+      ? `nothing was changed: ${await fetchRefusalText(rpc.call, receipt, kind)}`
+      : refusalHint(code, modules, kind),
     data: { transaction, receipt },
   });
 }

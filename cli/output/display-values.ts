@@ -9,6 +9,7 @@ import { decodePrintable } from '../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
+import { isOfInstalledModule } from '../../ledger/module/installed.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { isPublicKey } from '../../ledger/types/ids.ts';
 import type { Meaning } from '../../ledger/types/shape.ts';
@@ -22,6 +23,8 @@ import { type UnitOf, unitsOfNode } from './units.ts';
 export interface Display {
   readonly modules: readonly ModuleCli[];
   readonly unitOf: UnitOf;
+  /** Whether the refusal in the value is an installed module's own. Its code then says nothing about `concerns`. */
+  readonly isOwnRefusal?: boolean;
 }
 
 export const displayOf = ({ rpc, modules }: Pick<Context, 'rpc' | 'modules'>): Display => ({
@@ -67,17 +70,21 @@ export async function toDisplayValue(value: unknown, display: Display, owner = '
   if (typeof value === 'string') return isPublicKey(value) ? publicKeyText(value) : value;
   if (Array.isArray(value)) return Promise.all(value.map(item => toDisplayValue(item, display, owner)));
   if (!isFields(value)) return value;
-  const kind = typeof value.kind === 'string' ? value.kind : owner;
+  // An installed module can give its own fields any names.
+  const kind = typeof value.kind === 'string' && !isInstalled(owner) ? value.kind : owner;
   const shown = Object.keys(value).map(async name => [name, await showField(name, value, kind, display)]);
   return Object.fromEntries(await Promise.all(shown));
 }
+
+const isInstalled = (owner: string): boolean => /[./]/.test(owner) && isOfInstalledModule(owner);
 
 async function showField(name: string, fields: Fields, owner: string, display: Display): Promise<unknown> {
   const { modules, unitOf } = display;
   const value = fields[name];
   const text = String(value);
   if (/^\d+$/.test(text)) {
-    const meaning = name === 'concerns' ? concernsMeaning(String(fields.code), text) : meaningOf(name, owner);
+    const isOfRefusal = name === 'concerns' && !display.isOwnRefusal;
+    const meaning = isOfRefusal ? concernsMeaning(String(fields.code), text) : meaningOf(name, owner);
     if (meaning === 'amount') return amountText(text, fields, owner, unitOf);
     if (meaning === 'time') return formatTimestamp(Number(text));
   }

@@ -65,13 +65,13 @@ export function refusalIn(what: string, verified: VerifiedProof): Fault | null {
   const { id, transaction } = claim;
   const receipt = outcomeOf(claim.receipt);
   if (receipt.succeeded) return null;
-  const { kind = 'it' } = transaction.body.operations[receipt.operation] ?? {};
+  const refused = transaction.body.operations[receipt.operation];
   return {
     code: claim.receipt.succeeded ? 'CONTRACT_FAILED' : 'TRANSACTION_REFUSED',
     message:
       `${what} proves that transaction ${id} had no effect: ` +
-      `the ledger refused ${kind} at height ${height}, with ${receipt.code}`,
-    hint: refusalText(receipt.code),
+      `the ledger refused ${refused?.kind ?? 'it'} at height ${height}, with ${receipt.code}`,
+    hint: refusalText(receipt.code, refused?.kind),
     data: { id, height, code: receipt.code },
   };
 }

@@ -7,7 +7,7 @@ import type { FinalReceipt } from '../api.ts';
 import { type Rpc, readingLocally, withTimeLimit } from '../rpc/rpc.ts';
 import { asVaultFault, type Signatory, waitingAtMost } from '../wallet/signing-key.ts';
 import { type AttemptStore, NO_ATTEMPTS } from './attempts.ts';
-import { refusalFault } from './refusals.ts';
+import { fetchRefusalText, refusalFault } from './refusals.ts';
 import { OUTCOME_GRACE_MS, type SubmitOptions } from './submit.ts';
 import { submitRequest } from './submit-request.ts';
 import { signOperations, VALID_MS } from './transaction.ts';
@@ -66,5 +66,8 @@ export async function sendTransaction(
   const { outcome: sent, close } = submitted.value;
   close(true);
   if (!sent.ok || sent.value.succeeded) return sent;
-  return (await findEarlier(limited, sent.value)) ?? err(refusalFault(sent.value, operations, account.address));
+  const done = await findEarlier(limited, sent.value);
+  if (done !== null) return done;
+  const text = await fetchRefusalText(limited.call, sent.value, operations[sent.value.operation]?.kind);
+  return err(refusalFault(sent.value, operations, account.address, text));
 }
