@@ -47,7 +47,10 @@ export interface IdempotencyKeys {
   /** The name that an operation writes, as the API shows it; null if it writes none. */
   nameIn(operation: { readonly kind: string; readonly payload: unknown }): string | null;
   /** Pairs the events of a receipt with the names that they were done under. */
-  withNames(events: readonly ReceiptEvent[]): readonly (readonly [ReceiptEvent, name: string | null])[];
+  withNames(
+    events: readonly ReceiptEvent[],
+    sender?: string,
+  ): readonly (readonly [ReceiptEvent, name: string | null])[];
 }
 
 function unavailable(): never {

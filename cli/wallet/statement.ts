@@ -132,8 +132,8 @@ export async function statementOf(
   const shown = relevant.filter(event => held.has(tokenOf(event)) && hasLine(address, event));
   const references = await referencesOf(context, shown, options);
   const movements: Movement[] = [];
-  for (const { events, time, transaction } of items) {
-    for (const [event, name] of idempotency.withNames(events).toReversed()) {
+  for (const { events, time, transaction, sender } of items) {
+    for (const [event, name] of idempotency.withNames(events, sender).toReversed()) {
       const token = tokenOf(event);
       const change = changeOf(address, event);
       const holding = held.get(token);

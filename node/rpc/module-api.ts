@@ -40,6 +40,12 @@ export interface ModuleApi {
   /** What the filter `concerns` finds besides the attributes of events. */
   readonly subjects?: Subjects;
   readonly purpose?: Purpose;
+  /** The kinds that a filter may name of a module that is not built in. Null if this node cannot know them all. */
+  kindsOf?(
+    ports: Pick<ModuleMethodPorts, 'state' | 'services'>,
+    module: string,
+    what: 'event' | 'operation',
+  ): readonly string[] | null;
 }
 
 export interface ModulePorts {
@@ -70,7 +76,7 @@ export interface RoutePorts extends ModulePorts, Pick<Reporter, 'recordCall'> {
 /** Events that say what the next ones of a receipt are for. The history of an account shows them with those. */
 export interface Purpose {
   isStatedBy(event: LedgerEvent): boolean;
-  appliesTo(event: LedgerEvent): boolean;
+  appliesTo(event: LedgerEvent, sender: string): boolean;
 }
 
 /** The indexes of all modules and the node's own, by their type. */

@@ -74,7 +74,7 @@ async function rowsOf(
 ): Promise<string[][]> {
   const { time, transaction } = item;
   const events = (await toDisplayValue(item.events, display)) as typeof item.events;
-  return idempotency.withNames(events).map(([event, name]) => {
+  return idempotency.withNames(events, item.sender).map(([event, name]) => {
     const sign = balanceDirection(address, event);
     const { amount } = event.attributes;
     const moved = sign === 0 ? '' : `${sign < 0 ? '-' : '+'}${amount}`;

@@ -50,7 +50,8 @@ export const kvCli: ModuleCli = {
       const name = kind === put.kind ? parseIdempotencyKey((payload as { readonly key: string }).key) : null;
       return name && decodeName(name);
     },
-    withNames: events => withIdempotencyNames(events).map(([event, name]) => [event, name && decodeName(name)]),
+    withNames: (events, sender) =>
+      withIdempotencyNames(events, sender).map(([event, name]) => [event, name && decodeName(name)]),
   },
 };
 

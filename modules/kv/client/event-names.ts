@@ -1,4 +1,5 @@
 import type { ReceiptEvent } from '../../../client/api.ts';
+import { isAddress } from '../../../ledger/types/address.ts';
 import { eventIdempotencyName, isCoveredByIdempotencyName } from '../rules/idempotency.ts';
 
 /**
@@ -6,18 +7,23 @@ import { eventIdempotencyName, isCoveredByIdempotencyName } from '../rules/idemp
  * That is how a payee learns what a payment is for.
  *
  * In a receipt, the event that sets an idempotency key comes before the events that it covers. It is left out of the
- * result, unless it covers no other event.
+ * result, unless it covers no other event. Give the `sender` of the transaction: without it, only a key below an
+ * address tells which payments are between others.
  */
 export function withIdempotencyNames(
   events: readonly ReceiptEvent[],
+  sender: string | null = null,
 ): readonly (readonly [ReceiptEvent, name: string | null])[] {
   let name: string | null = null;
+  let writer = sender;
   return events.flatMap((event, i) => {
     const own = eventIdempotencyName(event);
-    if (own === null) return [[event, isCoveredByIdempotencyName(event) ? name : null]];
+    if (own === null) return [[event, isCoveredByIdempotencyName(event, writer) ? name : null]];
     name = own;
+    const under = event.attributes.key!.split('/', 1)[0]!;
+    writer = sender ?? (isAddress(under) ? under : null);
     const next = events.find(
-      (later, j) => j > i && (isCoveredByIdempotencyName(later) || eventIdempotencyName(later) !== null),
+      (later, j) => j > i && (isCoveredByIdempotencyName(later, writer) || eventIdempotencyName(later) !== null),
     );
     return next === undefined || eventIdempotencyName(next) !== null ? [[event, null]] : [];
   });

@@ -31,7 +31,10 @@ const BETWEEN_OTHERS: readonly string[] = ['deals.paid', 'deals.returned', 'toke
 
 /**
  * Returns whether the idempotency name before an event in the receipt applies to it. It does not apply to the end of a
- * deal, which anyone may bring about, nor to a forced transfer: the sender's name says nothing about payments between
- * others.
+ * deal, which anyone may bring about, nor to a forced transfer, nor to what a module or a contract pays to a third
+ * party: the sender's name says nothing about payments between others. `sender` is null if it is not known.
  */
-export const isCoveredByIdempotencyName = ({ kind }: LedgerEvent): boolean => !BETWEEN_OTHERS.includes(kind);
+export function isCoveredByIdempotencyName({ kind, attributes }: LedgerEvent, sender: string | null): boolean {
+  if (kind === 'tokens.transferred' && sender !== null) return attributes.from === sender || attributes.to === sender;
+  return !BETWEEN_OTHERS.includes(kind);
+}

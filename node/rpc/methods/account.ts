@@ -69,14 +69,19 @@ const historyItem = named(
 );
 
 /** The events that name an account. One that states their purpose comes before the first that it applies to. */
-function eventsNaming(events: readonly LedgerEvent[], of: Address, purposes: readonly Purpose[]): LedgerEvent[] {
+function eventsNaming(
+  events: readonly LedgerEvent[],
+  of: Address,
+  sender: Address,
+  purposes: readonly Purpose[],
+): LedgerEvent[] {
   const found: LedgerEvent[] = [];
   let stated: { readonly purpose: Purpose; readonly event: LedgerEvent } | null = null;
   for (const event of events) {
     const purpose = purposes.find(({ isStatedBy }) => isStatedBy(event));
     if (purpose) stated = { purpose, event };
     else if (Object.values(event.attributes).includes(of)) {
-      if (stated?.purpose.appliesTo(event)) {
+      if (stated?.purpose.appliesTo(event, sender)) {
         found.push(stated.event);
         stated = null;
       }
@@ -96,7 +101,7 @@ function presentHistoryItem(
   purposes: readonly Purpose[],
 ) {
   const { sender } = transaction.body;
-  const events = sender === of ? receipt.events : eventsNaming(receipt.events, of, purposes);
+  const events = sender === of ? receipt.events : eventsNaming(receipt.events, of, sender, purposes);
   return { ...outcomeOf(receipt), events, height, index, time: formatTimestamp(time), sender };
 }
 
@@ -108,8 +113,8 @@ function getHistory(chain: ChainReader, purposes: readonly Purpose[]): Method {
       'events that name it, with what they were done for. The history starts at block `oldestHeight`.',
     notes: [
       'What a payment is for is in the last event before it that writes an idempotency key, such as ' +
-        '`qr1…/once/invoice-4711`. This does not apply to the end of an atomic swap or to a forced transfer, whose ' +
-        'sender need not be a party to the payment.',
+        '`qr1…/once/invoice-4711`. This does not apply to the end of an atomic swap, to a forced transfer, or to ' +
+        'any other payment to which the sender is no party.',
       HISTORY_NOTE,
     ],
     cost: HISTORY_COST,
