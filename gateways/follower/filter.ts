@@ -1,8 +1,12 @@
 /** Selects events by module, kind or account. */
+
 import type { ReceiptEvent } from '../../client/api.ts';
+import type { AskNode } from '../../client/module-tables.ts';
+import { declaredVersions, findModule } from '../../client/reading/declarations.ts';
 import { eventKindsOf, namesIn, spellingsOf } from '../../client/reading/event-filter.ts';
+import { isModuleName } from '../../ledger/module/installed.ts';
 import { isAddress } from '../../ledger/types/address.ts';
-import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import { err, type Fault, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
 import { MODULES } from '../../modules/rules.ts';
 
@@ -24,13 +28,31 @@ const moduleOf = (kind: string): string => kind.slice(0, kind.indexOf('.'));
 const sorted = (texts: readonly string[] = []): readonly string[] => [...new Set(texts)].sort();
 const isAccount = (text: string): boolean => isAddress(text) || /^0x[0-9a-fA-F]{40}$/.test(text);
 
+type Given = { readonly [K in keyof Conditions]?: Conditions[K] | undefined };
+
+/** By installed module, the kinds of events in all its versions. Null if the node lacks one, which may have any. */
+type InstalledKinds = ReadonlyMap<string, readonly string[] | null>;
+
+/** Like {@link eventFilter}, and asks a node about modules that are not built in. Throws the faults of those calls. */
+export async function fetchEventFilter(call: AskNode, given: Given): Promise<Result<EventFilter, Fault>> {
+  const installed = new Map<string, readonly string[] | null>();
+  // In the order in which they are checked.
+  const named = [...sorted(given.modules), ...sorted(given.kinds).map(moduleOf)];
+  for (const name of new Set(named.filter(isModuleName))) {
+    const module = unwrap(await findModule(call, name));
+    // The filter is refused for it, so a request cannot make a call for each of any number of names.
+    if (module === null) break;
+    const declared = unwrap(await declaredVersions(call, module)).map(({ declarations }) => declarations);
+    installed.set(name, declared.includes(null) ? null : declared.flatMap(each => Object.keys(each!.events)));
+  }
+  return eventFilter(given, installed);
+}
+
 /** Returns INVALID_PARAMS for conditions that no event could match. */
-export function eventFilter(
-  given: { readonly [K in keyof Conditions]?: Conditions[K] | undefined },
-): Result<EventFilter, Fault> {
+export function eventFilter(given: Given, installed: InstalledKinds = new Map()): Result<EventFilter, Fault> {
   const modules = sorted(given.modules);
   const kinds = sorted(given.kinds);
-  const fault = faultOf({ modules, kinds, accounts: given.accounts ?? [] });
+  const fault = faultOf({ modules, kinds, accounts: given.accounts ?? [] }, installed);
   if (fault !== null) return err(fault);
   const accounts = sorted(given.accounts?.map(account => [...spellingsOf(account)].at(-1)!));
   const names = new Set(accounts);
@@ -43,17 +65,19 @@ export function eventFilter(
   });
 }
 
-function faultOf({ modules, kinds, accounts }: Conditions): Fault | null {
-  const knownKinds = eventKindsOf(MODULES);
-  const knownModules = sorted(knownKinds.map(moduleOf));
+function faultOf({ modules, kinds, accounts }: Conditions, installed: InstalledKinds): Fault | null {
+  const knownKinds = [...eventKindsOf(MODULES), ...installed.values().flatMap(some => some ?? [])];
+  const unchecked = [...installed.keys()].filter(name => installed.get(name) === null);
+  const knownModules = sorted([...knownKinds.map(moduleOf), ...unchecked]);
   for (const name of modules) {
     if (knownModules.includes(name)) continue;
     const hint = didYouMean(name, knownModules, `give any of ${knownModules.join(', ')}`);
     return invalid('module', name, 'is no module that has events', hint);
   }
   for (const kind of kinds) {
-    const hint = didYouMean(kind, knownKinds, 'docs/reference/modules/ lists the events');
-    if (!knownKinds.includes(kind)) return invalid('kind', kind, 'is no kind of event', hint);
+    const hint = didYouMean(kind, knownKinds, listOf(moduleOf(kind), installed));
+    const isKnown = knownKinds.includes(kind) || unchecked.includes(moduleOf(kind));
+    if (!isKnown) return invalid('kind', kind, 'is no kind of event', hint);
     if (modules.length > 0 && !modules.includes(moduleOf(kind)))
       return invalid('kind', kind, 'is of none of the modules of the filter', 'name only kinds, or only modules');
   }
@@ -61,6 +85,9 @@ function faultOf({ modules, kinds, accounts }: Conditions): Fault | null {
   if (account === undefined) return null;
   return invalid('account', account, 'is no address', 'copy the whole address, which begins with qr1 or 0x');
 }
+
+const listOf = (module: string, installed: InstalledKinds): string =>
+  `${installed.has(module) ? `quorate module show ${module}` : 'docs/reference/modules/'} lists the events`;
 
 const invalid = (parameter: string, value: string, problem: string, hint: string): Fault => ({
   code: 'INVALID_PARAMS',

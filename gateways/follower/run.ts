@@ -5,7 +5,7 @@ import { keepTrying } from '../../cli/ledger/keep-trying.ts';
 import { printable } from '../../cli/output/layout.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
 import type { Selection } from './checkpoint.ts';
-import { eventFilter } from './filter.ts';
+import { fetchEventFilter } from './filter.ts';
 import { type Cursor, Follower } from './follower.ts';
 import type { EventOptions } from './options.ts';
 import { progressReporter } from './progress.ts';
@@ -32,14 +32,16 @@ export async function runEventExport(
       'a service with --from next and --follow would skip events whenever its cursor is lost',
       'run it once with --from next to create the export, and then with --follow and without --from',
     );
-  const filter = eventFilter({ modules: options.module, kinds: options.kind, accounts: options.account });
-  if (!filter.ok) throw usageError(filter.error.message, filter.error.hint);
-  const selection = { filter: filter.value, from };
   const onProgress = progressReporter(output, to, follow);
   const { onRetry } = keepTrying(output);
   let progress = { from: '', isNew: false, height: 0, finalHeight: 0, events: 0 };
 
   await abortOnTerminationSignal(async signal => {
+    const asking = follow ? { signal, onRetry, retryTimeoutMs: Number.POSITIVE_INFINITY } : { signal };
+    const conditions = { modules: options.module, kinds: options.kind, accounts: options.account };
+    const filter = await fetchEventFilter((method, params) => rpc.call(method, params, asking), conditions);
+    if (!filter.ok) throw usageError(filter.error.message, filter.error.hint);
+    const selection = { filter: filter.value, from };
     const follower = await Follower.open({ rpc, follow, signal, onRetry, anew });
     function begin({ height, index }: Cursor, isNew: boolean): void {
       if (progress.from !== '') return;

@@ -17,7 +17,7 @@ import {
   transactionIdText,
 } from '../../node/rpc/schemas.ts';
 import { cursorAfterEvent, eventsFrom, idAfterBlock } from '../follower/events.ts';
-import { type EventFilter, eventFilter } from '../follower/filter.ts';
+import { type EventFilter, fetchEventFilter } from '../follower/filter.ts';
 import { type Cursor, checkContinues, cursorAfter, Follower } from '../follower/follower.ts';
 import { splitList } from '../follower/options.ts';
 import type { Ledger } from './ledger.ts';
@@ -146,9 +146,12 @@ export function eventRoute(ledger: Ledger): Route {
     answers: { 200: { description: 'A stream of these.', type: 'text/event-stream', schema: cloudEvent } },
     errors: ['PRUNED', 'OTHER_HISTORY', 'TOO_MANY_SUBSCRIPTIONS'],
     async answer({ params, header, signal }) {
-      const filter = unwrap(
-        eventFilter({ modules: listed(params.module), kinds: listed(params.kind), accounts: listed(params.account) }),
-      );
+      const conditions = {
+        modules: listed(params.module),
+        kinds: listed(params.kind),
+        accounts: listed(params.account),
+      };
+      const filter = unwrap(await fetchEventFilter((method, given) => ledger.read(method, given, {}), conditions));
       const start = await startOf(ledger, header('last-event-id'), params.from);
       for (const each of open) if (each.aborted) open.delete(each);
       if (open.size >= STREAMS_MAX)

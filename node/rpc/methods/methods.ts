@@ -58,7 +58,7 @@ export interface MethodPorts extends ModulePorts {
 /** Returns all methods of the API: those of the node, and those of the modules. */
 export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Method[] {
   const { chain, state, pool, prover, node, submitter, lag, services = new Map() } = ports;
-  const { methods: subscriptions, feedOf } = subscriptionApi(ports, modules);
+  const { methods: subscriptions, feedOf } = subscriptionApi(ports, services, modules);
   const purposes = modules.flatMap(module => module.purpose ?? []);
   const operations = operationsByKind(ports.ledgerModules);
   const all = [

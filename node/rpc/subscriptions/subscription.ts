@@ -6,6 +6,7 @@
 
 import * as v from 'valibot';
 import { eventKindsOf } from '../../../client/reading/event-filter.ts';
+import { isOfInstalledModule, moduleNameOf } from '../../../ledger/module/installed.ts';
 import type { LedgerModule } from '../../../ledger/module/module.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
@@ -17,7 +18,7 @@ import type { TransactionPosition } from '../../storage/block-store.ts';
 import { LARGE_BYTES, type Method, method } from '../method.ts';
 import { noBlock } from '../methods/chain.ts';
 import type { ModuleApi, ModuleMethodPorts, ModulePorts } from '../module-api.ts';
-import type { ChainReader, NodeReader, StateReader } from '../ports.ts';
+import type { ChainReader, NodeReader } from '../ports.ts';
 import { countNumber, oneOf, showing, text } from '../schemas.ts';
 import { type CatchUpQueue, createCatchUpQueue } from './catch-up-queue.ts';
 import { type ConcernsFilter, concernsFilter } from './concerns-filter.ts';
@@ -67,13 +68,14 @@ interface SubscriptionPorts extends ModulePorts {
 
 export function subscriptionApi(
   { chain, state, node, scheduler, ledgerModules }: SubscriptionPorts,
+  services: ModuleMethodPorts['services'],
   modules: readonly ModuleApi[],
 ): Pick<ModuleMethodPorts, 'feedOf'> & { readonly methods: readonly Method[] } {
   const slices = scheduler.slicesOf('call');
   const waitWhileIdle = createIdleSubscriptions(chain, slices);
   const shared = { chain, node, slices, catchUp: createCatchUpQueue(), waitWhileIdle };
   return {
-    methods: [subscribe(shared, state, modules, ledgerModules), unsubscribe()],
+    methods: [subscribe(shared, { state, services }, modules, ledgerModules), unsubscribe()],
     feedOf(topic, frame) {
       const from = { height: chain.finalHeight + 1, index: 0 };
       return (id, to) => runSubscription(shared, { id, topic, filter: {}, concernFilter: null, from, frame }, to);
@@ -88,11 +90,12 @@ export const topicsOf = (modules: readonly ModuleApi[]): readonly Topic[] => [
 
 function subscribe(
   shared: Shared,
-  state: StateReader,
+  ports: KindPorts,
   modules: readonly ModuleApi[],
   ledgerModules: readonly LedgerModule[],
 ): Method {
   const { chain } = shared;
+  const { state } = ports;
   const topics = new Map(topicsOf(modules).map(topic => [topic.name, topic]));
   const subjects = modules.flatMap(module => module.subjects ?? []);
   return method({
@@ -131,7 +134,7 @@ function subscribe(
       const concern = filter.concerns ?? filter.sender;
       const concerning = concern === undefined ? ok(null) : concernsFilter(concern, subjects, state);
       if (!concerning.ok) return concerning;
-      const unknownKind = kindFault(topic, filter, ledgerModules);
+      const unknownKind = kindFault(topic, filter, ledgerModules, modules, ports);
       if (unknownKind) return err(unknownKind);
       const next = from === undefined ? { height: chain.finalHeight + 1, index: 0 } : parseCursor(from);
       // All headers are stored, even if this node started from a snapshot.
@@ -183,9 +186,17 @@ function filterFault(topic: Topic, filter: Filter): Fault | null {
   return null;
 }
 
-function kindFault(topic: Topic, { kind }: Filter, modules: readonly LedgerModule[]): Fault | null {
+type KindPorts = Pick<ModuleMethodPorts, 'state' | 'services'>;
+
+function kindFault(
+  topic: Topic,
+  { kind }: Filter,
+  modules: readonly LedgerModule[],
+  apis: readonly ModuleApi[],
+  ports: KindPorts,
+): Fault | null {
   if (kind === undefined) return null;
-  const [what, kinds, listed] =
+  const [what, builtIn, listed]: ['event' | 'operation', readonly string[], string] =
     topic === TOPICS.events
       ? [
           'event',
@@ -197,8 +208,13 @@ function kindFault(topic: Topic, { kind }: Filter, modules: readonly LedgerModul
           modules.flatMap(({ operations }) => operations.map(operation => operation.kind)),
           'docs/reference/modules/ lists the operations; for events, subscribe to the topic events',
         ];
-  if (kinds.some(known => known === kind)) return null;
-  const hint = didYouMean(kind, kinds, listed);
+  const module = moduleNameOf(kind);
+  const told = isOfInstalledModule(kind) ? apis.map(api => api.kindsOf?.(ports, module, what)) : [];
+  if (told.includes(null)) return null;
+  const installed = told.flatMap(some => some ?? []);
+  const kinds = [...builtIn, ...installed];
+  if (kinds.includes(kind)) return null;
+  const hint = didYouMean(kind, kinds, installed.length === 0 ? listed : `quorate module show ${module} lists them`);
   return fault('INVALID_PARAMS', `there is no ${what} of the kind that the filter names`, {
     hint,
     data: { parameter: 'filter' },
