@@ -103,14 +103,15 @@ async function init({ home, output }: Context): Promise<void> {
   );
 }
 
-async function issue({ scope: scopes, ttl, name }: TokenOptions, { home, output }: Context): Promise<void> {
+async function issue({ scope: scopes, ttl, name }: TokenOptions, context: Context): Promise<void> {
+  const { home, output } = context;
   if (!loadConfig(configPath(home), process.env).auth.local)
     throw new FaultError({
       code: 'AUTH_NOT_INITIALISED',
       message: `the node of ${home} takes no tokens of its own`,
       hint: `run quorate auth init --home ${quoted(home)} first`,
     });
-  if (scopes.some(isKindScope)) (await import('../../gateways/http/kinds.ts')).checkKindScopes(scopes);
+  if (scopes.some(isKindScope)) await (await import('../../gateways/http/kinds.ts')).checkKindScopes(scopes, context);
   const { issuedDirectory, loadAuthKey, signToken, tokenId } = await localTokens();
   const now = Date.now();
   const token = await signToken(loadAuthKey(home), { subject: name, scopes, expiresAt: now + ttl });

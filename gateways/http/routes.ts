@@ -1,4 +1,5 @@
 /** The table of routes, from which both the server and the OpenAPI document are made. */
+
 import type { Nodes } from '../../cli/ledger/nodes.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
@@ -8,6 +9,7 @@ import { contractRoute } from './contracts.ts';
 import { eventRoute } from './events.ts';
 import { createLedger } from './ledger.ts';
 import { documentRoutes } from './openapi/routes.ts';
+import { queryRoute } from './queries.ts';
 import { readRoutes } from './reads.ts';
 import type { Metrics } from './server/metrics.ts';
 import type { Route } from './server/route.ts';
@@ -31,10 +33,11 @@ export function gatewayRoutes({ modules, nodes, wallet, metrics, stopped, onFaul
   const routes = [
     ...transactionRoutes({ modules, ledger, outcomes, account: wallet.address }),
     contractRoute(ledger, wallet.address),
+    queryRoute(ledger),
     eventRoute(ledger),
     ...collectionRoutes(ledger, nodes, wallet),
     ...readRoutes(declarationsOf(modules).groups, ledger),
     ...statusRoutes({ ledger, metrics, outcomes, account: wallet.address }),
   ];
-  return [...routes, ...documentRoutes(routes)];
+  return [...routes, ...documentRoutes(routes, ledger)];
 }

@@ -46,11 +46,13 @@ const DESCRIPTION = [
   'The gateway signs transactions for its callers with one account, and reads the ledger for them.',
   'Give a token in the header `Authorization: Bearer TOKEN`. Every write needs an `Idempotency-Key`. Amounts are ' +
     'strings of base units, and bytes are base64. Errors follow RFC 9457, and are told apart by their `code`.',
+  'The operations and queries of installed modules are in this document if it is requested with a token.',
 ].join('\n\n');
 
 const TAGS: Readonly<Record<string, string>> = {
   transactions: 'Changes of the ledger, each of which takes effect at most once.',
   contracts: 'Functions of contracts, by their names.',
+  queries: 'What installed modules answer from their state.',
   events: 'What transactions have changed, as it becomes final.',
   private: 'The values of private collections, which never reach the ledger.',
   ledger: 'Blocks, transactions, accounts and proofs.',

@@ -2,7 +2,9 @@
  * Converts schemas for an OpenAPI document from which generators make good code: each object has a name, a choice
  * between objects has a discriminator, and null is written as generators expect it.
  */
+
 import type * as v from 'valibot';
+import { isOfInstalledModule } from '../../../ledger/module/installed.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { createSchemaConverter } from '../../../node/rpc/openrpc/json-schema.ts';
 
@@ -36,6 +38,11 @@ export interface Components {
 }
 
 const PLACE = '#/components/schemas/';
+
+/** Keeps the types of installed modules apart from those of the release. */
+export const INSTALLED_PREFIX = 'Installed';
+
+const ownerPrefix = (kind: string): string => (kind.includes('.') && isOfInstalledModule(kind) ? INSTALLED_PREFIX : '');
 
 export const nameIn = (reference: string): string => reference.slice(PLACE.length);
 
@@ -94,7 +101,7 @@ export function createComponents(): Components {
     const { propertyName, tags } = found;
     // An operation is named by its kind alone.
     const oneOf = options.map((option, i) =>
-      refine(option, (propertyName === 'kind' ? '' : name) + typeName(tags[i]!)),
+      refine(option, (propertyName === 'kind' ? ownerPrefix(tags[i]!) : name) + typeName(tags[i]!)),
     );
     const mapping = Object.fromEntries(tags.map((tag, i) => [tag, oneOf[i]!.$ref!]));
     return { ...rest, oneOf, discriminator: { propertyName, mapping } };
@@ -118,10 +125,19 @@ export function createComponents(): Components {
     return { ...rest, properties: Object.fromEntries(fields) };
   }
 
+  /** The names in a module can be any, and can add up to the same one. */
+  function freeName(wanted: string): string {
+    const plain = wanted.replace(/\W/g, '');
+    let name = plain;
+    for (let count = 2; name in schemas; count++) name = `${plain}${count}`;
+    return name;
+  }
+
   function refine(schema: Schema, name: string): Schema {
     const refined = refineParts(schema, name);
     if (!refined.properties && !refined.discriminator) return refined;
-    return { ...define(name, refined), ...(refined.description && { description: refined.description }) };
+    const unique = name.startsWith(INSTALLED_PREFIX) ? freeName(name) : name;
+    return { ...define(unique, refined), ...(refined.description && { description: refined.description }) };
   }
 
   return { schemas, convert: (schema, name) => refine(converter.convert(schema) as Schema, name) };

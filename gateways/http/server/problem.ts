@@ -112,7 +112,8 @@ export function problemJson({ status, code, message, hint, data, details }: Prob
 }
 
 export function problemHeaders(problem: Problem): Record<string, string> {
-  const challenge = challengeOf(problem);
+  // The refusal of an installed module can have any code.
+  const challenge = problem.details.receipt === undefined && problem.status !== 422 ? challengeOf(problem) : null;
   const { retryAfterMs = problem.status === 503 ? 1_000 : null } = problem.data;
   return {
     ...(challenge !== null && { 'www-authenticate': challenge }),

@@ -1,5 +1,7 @@
 /** What a route declares. The server checks requests by it, and the OpenAPI document describes it. */
+
 import type * as v from 'valibot';
+import type { Declarations } from '../../../modules/installed/rules/declarations.ts';
 import type { Scope } from '../../../node/rpc/auth/scopes.ts';
 
 export interface Call<P = Record<string, unknown>, B = unknown> {
@@ -43,6 +45,8 @@ export interface Route<P extends v.ObjectEntries = v.ObjectEntries, B = unknown>
    * `token`: any scope but `admin`. `submit`: that scope or one for a kind, and an idempotency key.
    */
   readonly needs: 'nothing' | 'token' | 'read' | 'submit';
+  /** For a route that needs nothing: it gets the scopes of a caller who gives a token all the same. */
+  readonly usesToken?: true;
   /** Of the operation, for the scope. A route that needs `submit` and names none must check the kinds itself. */
   readonly kind?: string;
   readonly params?: P;
@@ -51,6 +55,8 @@ export interface Route<P extends v.ObjectEntries = v.ObjectEntries, B = unknown>
   readonly body?: v.GenericSchema<B, unknown>;
   /** What the document shows in place of `body`, if the route checks the rest itself. */
   readonly wholeBody?: v.GenericSchema;
+  /** What the document shows in place of the route, given the installed modules. */
+  typedBy?(modules: readonly Declarations[]): readonly Route[];
   readonly bodyBytesMax?: number;
   /** By status. */
   readonly answers: Readonly<Record<number, Described>>;

@@ -119,7 +119,8 @@ export async function startServer(routes: readonly Route[], options: ServerOptio
 
   async function answerTo(route: Route, request: FastifyRequest, reply: FastifyReply): Promise<Answer> {
     const { raw, url } = request;
-    const scopes = await enter(request, reply, route.needs !== 'nothing');
+    const hasToken = route.usesToken === true && raw.headers.authorization !== undefined;
+    const scopes = await enter(request, reply, route.needs !== 'nothing' || hasToken);
     if (route.needs !== 'nothing') checkScopes(scopes, route);
     const header = (name: string): string | undefined => raw.headers[name]?.toString();
     const idempotencyKey = route.needs === 'submit' ? parseIdempotencyKey(header('idempotency-key')) : '';

@@ -1,8 +1,12 @@
 /** Encodes the JSON of a payload by the shape of its codec. It is the inverse of the API's `presentValue`. */
-import { fromJson, type LeafCheck, Mismatch, mustBe, pointerTo } from '../../../ledger/module/json.ts';
+import { installedPayload } from '../../../ledger/module/installed.ts';
+import { fromJson, type LeafCheck, Mismatch, mustBe, pointerTo, toJson } from '../../../ledger/module/json.ts';
+import { isTokenId } from '../../../ledger/system/tokens/token.ts';
 import { InvariantError } from '../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Codec, decode, encode } from '../../../ledger/types/codec.ts';
+import { isMemberId } from '../../../ledger/types/ids.ts';
+import type { JsonObject } from '../../../ledger/types/json-value.ts';
 import { type Shape, shapeOf } from '../../../ledger/types/shape.ts';
 import { hasRightChecksum } from '../../../modules/evm/cli/abi.ts';
 import { invalidAt } from '../server/problem.ts';
@@ -13,9 +17,9 @@ const checkChecksum: LeafCheck = (shape, _value, pointer, json) => {
 };
 
 /** Throws a problem with the place of what is wrong. */
-function valueOfJson(shape: Shape, json: unknown, pointer: string): unknown {
+export function valueOfJson(shape: Shape, json: unknown, pointer: string, check: LeafCheck = checkChecksum): unknown {
   try {
-    return fromJson(shape, json, pointer, checkChecksum);
+    return fromJson(shape, json, pointer, check);
   } catch (error) {
     throw error instanceof Mismatch ? invalidAt(error.pointer, error.problem, error.hint) : error;
   }
@@ -45,7 +49,22 @@ function refusedPlace(codec: Codec<unknown>, value: unknown, root: string): stri
 
 /** Throws a problem with the place of what is wrong. `pointer` is that of the payload in the body. */
 export function encodePayload(codec: Codec<unknown>, json: unknown, pointer: string): Bytes {
-  const value = valueOfJson(shapeOf(codec), json, pointer);
+  return encodeValue(codec, valueOfJson(shapeOf(codec), json, pointer), pointer);
+}
+
+/** The codecs of an installed module are in its bundle, so its declarations have to tell the form of a text. */
+const checkMeaning: LeafCheck = ({ meaning }, value, pointer) => {
+  if (meaning === 'member' && !isMemberId(value as string)) mustBe(pointer, 'the id of a member, such as org0');
+  if (meaning === 'token' && !isTokenId(value as string)) mustBe(pointer, 'the symbol of a token, such as QRT');
+};
+
+/** Like {@link encodePayload}, by the type that an installed module declares. */
+export function encodeDeclared(shape: Shape, json: unknown, pointer: string): Bytes {
+  const normal = toJson(shape, valueOfJson(shape, json, pointer, checkMeaning)) as JsonObject;
+  return encodeValue(installedPayload, normal, pointer);
+}
+
+function encodeValue(codec: Codec<unknown>, value: unknown, pointer: string): Bytes {
   let bytes: Bytes;
   try {
     bytes = encode(codec, value);

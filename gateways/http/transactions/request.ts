@@ -1,29 +1,32 @@
 /** The body of a transaction: its schema, and the operations that it stands for. */
+
 import * as v from 'valibot';
 import { payloadsOf } from '../../../client/transactions/transaction.ts';
+import { isOfInstalledModule } from '../../../ledger/module/installed.ts';
 import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
-import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import { OPERATIONS_MAX, type Operation, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { linking } from '../../../modules/evm/cli/addresses.ts';
 import { callOperation } from '../../../modules/evm/cli/invocation.ts';
+import type { Declarations } from '../../../modules/installed/rules/declarations.ts';
 import { onceValue } from '../../../modules/kv/client/idempotency.ts';
 import { remove } from '../../../modules/kv/rules/delete.ts';
 import { idempotencyKey } from '../../../modules/kv/rules/idempotency.ts';
 import { put } from '../../../modules/kv/rules/put.ts';
 import { fault } from '../../../node/errors.ts';
 import { kindFault, type Scope } from '../../../node/rpc/auth/scopes.ts';
-import { payloadSchema } from '../../../node/rpc/openrpc/payloads.ts';
+import { payloadSchema, schemaOf } from '../../../node/rpc/openrpc/payloads.ts';
 import { exampleOf } from '../../../node/rpc/openrpc/structure.ts';
 import { addressText, named, note, showing } from '../../../node/rpc/schemas.ts';
 import { type ContractCall, contractCall, invocationOf } from '../contracts.ts';
 import { CALL_BY_NAME } from '../kinds.ts';
 import type { Ledger } from '../ledger.ts';
 import { checked } from '../server/input.ts';
-import { invalidAt, Problem, refusal } from '../server/problem.ts';
+import { Problem, refusal } from '../server/problem.ts';
+import { fingerprintOf, installedEncoder, unknownKind } from './installed.ts';
 import type { Intent } from './outcomes.ts';
-import { encodePayload } from './payload.ts';
+import { encodeDeclared, encodePayload } from './payload.ts';
 
 /** The idempotency key takes one operation. */
 const listOf = <S extends v.GenericSchema>(operation: S) =>
@@ -49,11 +52,19 @@ function variantOf(kind: string, payload: v.GenericSchema, check: (example: unkn
 }
 
 /** {@link requestBody} with the type of each payload. */
-export function typedRequestBody(modules: readonly LedgerModule[]): v.GenericSchema {
+export function typedRequestBody(
+  modules: readonly LedgerModule[],
+  installed: readonly Declarations[] = [],
+): v.GenericSchema {
   const variants = modules
     .flatMap(({ operations }) => operations)
     .map(each => variantOf(each.kind, payloadSchema(each, true), example => encodePayload(each.schema, example, '')));
   variants.push(variantOf(CALL_BY_NAME, contractCall, example => checked(contractCall, example)));
+  for (const { kind, text, payload, hasSigners } of installed.flatMap(({ operations }) => operations)) {
+    const signers = hasSigners ? ' It takes effect once enough members have sent the same.' : '';
+    const schema = note(`${text || `The payload of ${kind}.`}${signers}`, schemaOf(payload, true));
+    variants.push(variantOf(kind, schema, example => encodeDeclared(payload, example, '')));
+  }
   const operation = named(
     'Operation',
     'One change of the ledger. `kind` decides what `payload` has.',
@@ -68,9 +79,11 @@ export function typedRequestBody(modules: readonly LedgerModule[]): v.GenericSch
 }
 
 interface Step {
-  /** What is hashed. For a call by name, it does not depend on what is published, which can change between retries. */
+  /** What is hashed. It does not depend on what is published or installed, which can change between retries. */
   readonly operation: Operation;
   readonly call?: ContractCall;
+  /** Of an installed module. It is checked only while the key has no outcome. */
+  readonly unchecked?: { readonly payload: unknown };
 }
 
 function callStep(payload: unknown, pointer: string): Step {
@@ -80,12 +93,17 @@ function callStep(payload: unknown, pointer: string): Step {
 }
 
 /** Links come first, so that the caller's operations are the last ones of the transaction. */
-async function operationsOf(steps: readonly Step[], ledger: Ledger): Promise<Operation[]> {
+async function operationsOf(steps: readonly Step[], ledger: Ledger, kinds: readonly string[]): Promise<Operation[]> {
   // The caller may just have published the contract, or created the token, through another gateway.
   const rpc = steps.some(({ call }) => call) ? await ledger.catchUp({}) : ledger.rpc;
   const accounts = new Set<Address>();
   const operations: Operation[] = [];
-  for (const [i, { operation, call }] of steps.entries()) {
+  const encodeInstalled = installedEncoder(ledger, kinds);
+  for (const [i, { operation, call, unchecked }] of steps.entries()) {
+    if (unchecked !== undefined) {
+      operations.push(await encodeInstalled(operation.kind, unchecked.payload, `/operations/${i}`));
+      continue;
+    }
     const invocation = call && (await invocationOf(rpc, call, `/operations/${i}/payload`));
     for (const account of invocation?.accounts ?? []) accounts.add(account);
     operations.push(invocation ? callOperation(invocation) : operation);
@@ -93,6 +111,9 @@ async function operationsOf(steps: readonly Step[], ledger: Ledger): Promise<Ope
   if (accounts.size + operations.length < OPERATIONS_MAX) return [...linking([...accounts]), ...operations];
   throw refusal(fault('TOO_MANY_OPERATIONS', 'the calls name too many accounts, each of which takes an operation'));
 }
+
+/** Any other text cannot be hashed as a kind. */
+const KIND_FORM = /^(?=.{1,48}$)[a-z]+\.[a-z][a-zA-Z]*$/;
 
 export type ReadRequest = (body: v.InferInput<typeof requestBody>, scopes: readonly Scope[]) => Intent;
 
@@ -111,14 +132,11 @@ export function requestReader(modules: readonly LedgerModule[], ledger: Ledger, 
 
   function stepOf(kind: string, payload: unknown, pointer: string, scopes: readonly Scope[]): Step {
     const definition = definitions.get(kind);
-    if (definition === undefined && kind !== CALL_BY_NAME)
-      throw invalidAt(
-        `${pointer}/kind`,
-        'is no kind of operation',
-        didYouMean(kind.slice(0, 64), kinds, 'GET / lists them'),
-      );
+    const isInstalled = KIND_FORM.test(kind) && isOfInstalledModule(kind);
+    if (definition === undefined && kind !== CALL_BY_NAME && !isInstalled) throw unknownKind(kind, pointer, kinds);
     const forbidden = kindFault(scopes, kind);
     if (forbidden !== null) throw new Problem(403, forbidden, { pointer: `${pointer}/kind` });
+    if (isInstalled) return { operation: { kind, payload: fingerprintOf(payload) }, unchecked: { payload } };
     if (definition === undefined) return callStep(payload, `${pointer}/payload`);
     const operation = { kind, payload: encodePayload(definition.schema, payload, `${pointer}/payload`) };
     checkKeys(operation, `${pointer}/payload`);
@@ -133,7 +151,7 @@ export function requestReader(modules: readonly LedgerModule[], ledger: Ledger, 
     return {
       hash: onceValue(steps.map(({ operation }) => operation)),
       bytes,
-      operations: () => operationsOf(steps, ledger),
+      operations: () => operationsOf(steps, ledger, kinds),
     };
   };
 }

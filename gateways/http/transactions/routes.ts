@@ -1,7 +1,9 @@
 /** Sends transactions, and tells their outcomes. */
+
 import * as v from 'valibot';
+import { readingLocally } from '../../../client/rpc/rpc.ts';
 import { withTimeout } from '../../../client/rpc/timer.ts';
-import { refusalText } from '../../../client/transactions/refusals.ts';
+import { fetchRefusalText } from '../../../client/transactions/refusals.ts';
 import type { LedgerModule } from '../../../ledger/module/module.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { equalBytes } from '../../../ledger/types/bytes.ts';
@@ -78,7 +80,9 @@ async function refusalOf({ rpc }: Ledger, { receipt, transaction }: Outcome, cou
   const decoded = await askAll(items => rpc.call('sources_decode', { items, consistency: 'local' }), reverts);
   const [error] = decoded.ok ? decoded.value.values() : [];
   const about = receipt.reason ?? error?.text ?? receipt.concerns;
-  const message = `the ledger refused ${transaction.operations[operation]?.kind}: ${refusalText(code)}${about && ` (${about})`}`;
+  const kind = transaction.operations[operation]?.kind;
+  const text = await fetchRefusalText(readingLocally(rpc).call, receipt, kind);
+  const message = `the ledger refused ${kind}: ${text}${about && ` (${about})`}`;
   const index = count === undefined ? -1 : operation - (transaction.operations.length - count);
   const pointer = index < 0 ? undefined : `/operations/${index}`;
   return new Problem(422, { code, message, hint }, { final: true, pointer, receipt });
@@ -132,7 +136,9 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
       needs: 'submit',
       params: { timeoutMs: timeoutNumber(WAIT_MS) },
       body: requestBody,
-      wholeBody: typedRequestBody(modules),
+      typedBy(installed) {
+        return [{ ...(this as Route), wholeBody: typedRequestBody(modules, installed) }];
+      },
       answers: ANSWERS,
       errors: [
         'NAME_TAKEN',

@@ -40,7 +40,7 @@ function hexOf(prefix: '' | '0x', bytes: number): v.GenericSchema {
 
 const TEXT_EXAMPLES: Partial<Record<Meaning, string>> = { token: 'QRT', member: 'org0', chainId: 'example' };
 
-function schemaOf(shape: Shape, isInput: boolean): v.GenericSchema {
+export function schemaOf(shape: Shape, isInput: boolean): v.GenericSchema {
   if (shape.meaning === 'time') return timeText;
   switch (shape.type) {
     case 'bool':

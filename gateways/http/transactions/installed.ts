@@ -1,0 +1,52 @@
+/** Operations of installed modules. Their types can change between the retries of a request. */
+import { findModule } from '../../../client/reading/declarations.ts';
+import { moduleNameOf } from '../../../ledger/module/installed.ts';
+import { type Bytes, compareText, utf8 } from '../../../ledger/types/bytes.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
+import { isJsonObject } from '../../../ledger/types/json-value.ts';
+import type { Shape } from '../../../ledger/types/shape.ts';
+import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
+import type { Operation } from '../../../ledger/types/transaction.ts';
+import { fault } from '../../../node/errors.ts';
+import type { Ledger } from '../ledger.ts';
+import { invalidAt, type Problem, refusal } from '../server/problem.ts';
+import { encodeDeclared } from './payload.ts';
+
+/** Tells a payload from others without its type. Neither the order of fields counts, nor one that is null. */
+export function fingerprintOf(payload: unknown): Bytes {
+  const text = JSON.stringify(payload ?? null, (_name, value) => {
+    if (!isJsonObject(value)) return value;
+    const fields = Object.entries(value).filter(([, field]) => field !== null);
+    return Object.fromEntries(fields.sort(([a], [b]) => compareText(a, b)));
+  });
+  return utf8(text);
+}
+
+export const unknownKind = (kind: string, pointer: string, kinds: readonly string[]): Problem =>
+  invalidAt(`${pointer}/kind`, 'is no kind of operation', didYouMean(kind.slice(0, 64), kinds, 'GET / lists them'));
+
+type Encode = (kind: string, payload: unknown, pointer: string) => Promise<Operation>;
+
+/** For one request: it asks once for each module what runs now. `builtIn` are the kinds that a typing error may mean. */
+export function installedEncoder(ledger: Ledger, builtIn: readonly string[]): Encode {
+  const modules = new Map<string, ReturnType<typeof findModule>>();
+  const ask = (name: string): ReturnType<typeof findModule> =>
+    findModule((method, params) => ledger.read(method, params, {}), name);
+  return async (kind, payload, pointer) => {
+    const module = unwrap(await modules.getOrInsertComputed(moduleNameOf(kind), ask));
+    if (module === null) throw unknownKind(kind, pointer, builtIn);
+    const { name, active, scheduled, declarations } = module;
+    if (active === null)
+      throw invalidAt(
+        `${pointer}/kind`,
+        `is of a module that runs only from height ${scheduled!.from} on`,
+        'send it then',
+      );
+    if (declarations === null)
+      throw refusal(fault('BUSY', `the node lacks the module ${name}`, { hint: 'send the same again later' }));
+    const declared = declarations.operations.find(each => each.kind === kind);
+    const kinds = declarations.operations.map(each => each.kind);
+    if (declared === undefined) throw unknownKind(kind, pointer, kinds);
+    return { kind, payload: encodeDeclared(declared.payload as Shape, payload, `${pointer}/payload`) };
+  };
+}
