@@ -80,6 +80,21 @@ export interface Table<C extends Columns = Columns> {
   onBlock?(rows: Rows<C>, block: FullBlock): void;
   onTransaction?(rows: Rows<C>, recorded: Recorded, genesis: Genesis): void;
   readonly lookUp?: LookUp<C>;
+  /** Set for a table of a {@link TableSource}. Its `version` is a digest of its layout, and has no order. */
+  readonly declared?: {
+    /** No earlier block changes it. */
+    readonly firstHeight: number;
+    /** By other version, the last block up to which that has the same rows, but for empty columns. */
+    readonly sameUntil: ReadonlyMap<number, number>;
+  };
+}
+
+/** Tables that the ledger itself declares. They can appear and change while an export runs. */
+export interface TableSource {
+  /** Its value changes before the first block that needs other tables. */
+  readonly stateKey: string;
+  /** `value` is that of the key, in base64. No table may have a name that is `taken`. */
+  tablesOf(value: string | null, call: AskNode, taken: ReadonlySet<string>): Promise<readonly Table[]>;
 }
 
 /** Lets the compiler check rows against the columns. */

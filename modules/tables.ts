@@ -1,8 +1,9 @@
 /** The tables of the export to SQL. */
 
-import type { Table } from '../client/module-tables.ts';
+import type { Table, TableSource } from '../client/module-tables.ts';
 import { ledgerTables } from '../gateways/sql/ledger-tables.ts';
 import { evmTables } from './evm/tables.ts';
+import { installedTables } from './installed/tables/index.ts';
 import { kvTables } from './kv/tables.ts';
 import { membersTables } from './members/tables.ts';
 import { sourcesTables } from './sources/tables.ts';
@@ -19,3 +20,5 @@ export const TABLES: readonly Table[] = [
   evmTables,
   sourcesTables,
 ].flat();
+
+export const TABLE_SOURCE: TableSource = installedTables;

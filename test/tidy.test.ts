@@ -124,8 +124,13 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
     packages: /./,
   },
   {
+    files: start('modules/installed/tables/'),
+    own: start('modules/installed/tables/', LIBRARY),
+    packages: /^#crypto$/,
+  },
+  {
     files: start('modules/(\\w+/)?tables.ts'),
-    own: start('gateways/sql/ledger-tables.ts', 'modules/\\w+/tables.ts', LIBRARY),
+    own: start('gateways/sql/ledger-tables.ts', 'modules/\\w+/tables(.ts|/index.ts)', LIBRARY),
     packages: /^$/,
   },
   {

@@ -1,15 +1,16 @@
 /** Copies final blocks into a database. After any outage it begins again at the cursors that the database has. */
 
-import type { Table } from '../../client/module-tables.ts';
+import type { Table, TableSource } from '../../client/module-tables.ts';
 import type { CallOptions, Rpc } from '../../client/rpc/rpc.ts';
 import { type Genesis, genesisId as idOf } from '../../ledger/genesis/genesis.ts';
-import { type Fault, FaultError } from '../../ledger/types/errors.ts';
+import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { copyInBatches, reconnecting } from '../follower/batches.ts';
 import { Follower } from '../follower/follower.ts';
 import type { Progress } from '../follower/progress.ts';
 import { Batch } from './batch.ts';
 import { heightOf } from './cursors.ts';
 import { type Database, type Target, UNAVAILABLE } from './database.ts';
+import { declaredTables, TablesChanged } from './declared-tables.ts';
 import { migrate } from './migrate.ts';
 
 export interface SqlProgress extends Progress {
@@ -22,6 +23,8 @@ export interface ExportOptions {
   readonly target: Target;
   readonly genesis: Genesis;
   readonly tables: readonly Table[];
+  /** Of further tables. */
+  readonly source?: TableSource;
   /** Without it, the export ends at the block that was final when it began. */
   readonly follow: boolean;
   readonly signal: AbortSignal;
@@ -31,20 +34,28 @@ export interface ExportOptions {
 }
 
 export async function exportLedger(options: ExportOptions): Promise<SqlProgress> {
-  const { rpc, target, genesis, tables, onProgress } = options;
+  const { rpc, target, genesis, source, onProgress } = options;
   const genesisId = idOf(genesis);
   const follower = await Follower.open({ ...options, genesisId, anew: 'export it into another database or --schema' });
   const { callOptions } = follower;
   let transactions = 0;
 
-  async function copyTo(db: Database): Promise<SqlProgress> {
-    const cursors = await migrate(db, { tables, genesisId, checkHistory: () => checkHistory(rpc, callOptions) });
+  async function copyWithPresentTables(db: Database): Promise<SqlProgress> {
+    const declared = source && (await declaredTables(rpc, source, options.tables, follower));
+    const tables = [...options.tables, ...(declared?.tables ?? [])];
+    const cursors = await migrate(db, {
+      tables,
+      genesisId,
+      checkHistory: () => checkHistory(rpc, callOptions),
+      parentOf: first => parentOf(rpc, first, callOptions),
+    });
     let height = heightOf(cursors);
     const progress = (): SqlProgress => ({ height, finalHeight: follower.finalHeight, transactions });
     await onProgress(progress());
 
     async function commit(batch: Batch): Promise<void> {
       const atItsHeight = { ...callOptions, minHeight: heightOf(batch.cursors) };
+      await declared?.check(atItsHeight);
       await batch.lookUp((method, params) => rpc.call(method, params, atItsHeight));
       await batch.write(db);
       transactions += batch.transactions;
@@ -62,13 +73,32 @@ export async function exportLedger(options: ExportOptions): Promise<SqlProgress>
     return progress();
   }
 
+  async function copyTo(db: Database): Promise<SqlProgress> {
+    for (;;) {
+      try {
+        return await copyWithPresentTables(db);
+      } catch (error) {
+        if (!(error instanceof TablesChanged)) throw error;
+      }
+    }
+  }
+
   return reconnecting(follower, { connect: () => target.connect(), outage: UNAVAILABLE }, copyTo);
 }
 
-async function checkHistory(rpc: Rpc, options: CallOptions): Promise<void> {
-  const first = await rpc.call('chain_getBlock', { height: 1 }, options);
-  // A new network has no block yet.
+async function parentOf(rpc: Rpc, height: number, options: CallOptions): Promise<string> {
+  await checkHistory(rpc, options, height);
+  // Nodes keep all headers.
+  const { items } = unwrap(await rpc.call('chain_getBlocks', { from: height - 1, to: height - 1 }, options));
+  return items[0]!.id;
+}
+
+async function checkHistory(rpc: Rpc, options: CallOptions, height = 1): Promise<void> {
+  const first = await rpc.call('chain_getBlock', { height }, options);
+  // A new network, or a new module, has no block yet.
   if (first.ok || first.error.code === 'NOT_FOUND') return;
-  const hint = 'tables are filled from the first block on: add a node to --rpc that keeps all blocks';
+  const start =
+    height === 1 ? 'tables are filled from the first block' : `a table of a module is filled from block ${height}`;
+  const hint = `${start} on: add a node to --rpc that keeps all blocks`;
   throw new FaultError(first.error.code === 'PRUNED' ? { ...first.error, hint } : first.error);
 }

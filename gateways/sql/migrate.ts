@@ -11,11 +11,16 @@ export interface Migration {
   readonly genesisId: string;
   /** Called before a table is begun. Throws if the ledger's history is not to be had: then nothing has changed. */
   checkHistory(): Promise<void>;
+  /** The id of the block before a table's first one. Throws like `checkHistory` for the blocks from `height` on. */
+  parentOf(height: number): Promise<string>;
 }
 
-/** Returns a cursor for each table. Tables that are new, of an older version or dropped begin again before block 0. */
-export const migrate = (db: Database, { tables, genesisId, checkHistory }: Migration): Promise<Cursors> =>
+export const indexName = (table: string, column: string): string => `${table}_by_${column}`;
+
+/** Returns a cursor for each table. Those that are new, of another version or dropped begin before their first block. */
+export const migrate = (db: Database, { tables, ...migration }: Migration): Promise<Cursors> =>
   db.transaction(async () => {
+    const { genesisId } = migration;
     if ((await db.columnsOf(cursorTable)).length === 0) await create(db, cursorTable);
     const cursors = new Map(await readCursors(db, tables));
     const outdated = new Map<Table, readonly string[]>();
@@ -29,12 +34,22 @@ export const migrate = (db: Database, { tables, genesisId, checkHistory }: Migra
     }
     if (outdated.size === 0) return cursors;
     const current = tables.filter(table => !outdated.has(table)).map(({ name }) => cursors.get(name)!);
-    const start = await startOf([...outdated.keys()], current, { genesisId, checkHistory });
+    const fixed = [...outdated.keys()].filter(({ declared }) => declared === undefined);
+    const ofFixed = fixed.length === 0 ? null : await startOf(fixed, current, migration);
     for (const [table, columns] of outdated) {
-      const { name, version } = table;
+      const { name, version, declared } = table;
+      const cursor = cursors.get(name);
+      if (columns.length > 0 && cursor && cursor.height <= (declared?.sameUntil.get(cursor.version) ?? -Infinity)) {
+        await extend(db, table, columns);
+        cursors.set(name, { ...cursor, version });
+        continue;
+      }
+      const start = declared
+        ? { height: declared.firstHeight - 1, block_id: await migration.parentOf(declared.firstHeight) }
+        : ofFixed!;
       await (columns.length === 0 ? create(db, table) : emptyAndExtend(db, table, columns));
       for (const column of table.indexed ?? []) {
-        const index = quoted(`${name}_by_${column}`);
+        const index = quoted(indexName(name, column));
         await db.execute(`CREATE INDEX IF NOT EXISTS ${index} ON ${db.nameOf(table)} (${quoted(column)})`);
       }
       cursors.set(name, { table_name: name, version, genesis_id: genesisId, ...start });
@@ -68,14 +83,18 @@ function create(db: Database, table: Table): Promise<void> {
 
 async function emptyAndExtend(db: Database, table: Table, present: readonly string[]): Promise<void> {
   await db.execute(`DELETE FROM ${db.nameOf(table)}`);
+  await extend(db, table, present);
+}
+
+async function extend(db: Database, table: Table, present: readonly string[]): Promise<void> {
   const missing = Object.keys(table.columns).filter(each => !present.includes(each));
   for (const definition of db.definitionsOf(table, missing))
     await db.execute(`ALTER TABLE ${db.nameOf(table)} ADD COLUMN ${definition}`);
 }
 
-function checkCursor({ name, version }: Table, cursor: Cursor, genesisId: string): void {
+function checkCursor({ name, version, declared }: Table, cursor: Cursor, genesisId: string): void {
   checkSameNetwork('the database', cursor.genesis_id, genesisId, 'export this one into another database or --schema');
-  if (cursor.version > version)
+  if (declared === undefined && cursor.version > version)
     throw new FaultError({
       code: 'SCHEMA_TOO_NEW',
       message: `the table ${name} has version ${cursor.version}, and this release only knows version ${version}`,

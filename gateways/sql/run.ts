@@ -9,7 +9,7 @@ import { printable } from '../../cli/output/layout.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { TABLES } from '../../modules/tables.ts';
+import { TABLE_SOURCE, TABLES } from '../../modules/tables.ts';
 import { progressReporter } from '../follower/progress.ts';
 import type { Target } from './database.ts';
 import { exportLedger } from './exporter.ts';
@@ -33,7 +33,7 @@ export async function runExport(options: RunOptions, { rpc, home, output }: Cont
 
   // Closing the database also leaves SQLite's in one file.
   const done = await abortOnTerminationSignal(signal =>
-    exportLedger({ rpc, target, genesis, tables: TABLES, follow, signal, onProgress, onRetry }),
+    exportLedger({ rpc, target, genesis, tables: TABLES, source: TABLE_SOURCE, follow, signal, onProgress, onRetry }),
   );
   const added = `${done.transactions} transaction${done.transactions === 1 ? '' : 's'} added`;
   output.answer({ to, ...done }, () => `${printable(to)} has the ledger up to block ${done.height}; ${added}`);
