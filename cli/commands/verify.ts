@@ -1,8 +1,10 @@
 import type { Command } from 'commander';
 import { ageFault, refusalIn } from '../../client/proofs/proof.ts';
 import { outcomeOf } from '../../client/transactions/outcome.ts';
+import { isOwnRefusal } from '../../client/transactions/refusals.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
+import { isOfInstalledModule } from '../../ledger/module/installed.ts';
 import { WORK_HEADERS_MAX } from '../../ledger/proof/bundle.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -26,6 +28,7 @@ export function registerVerify(program: Command): void {
     .description('verify a proof against a genesis, offline')
     .requiredOption('--genesis <file>', 'the genesis.json of the network, from a source that you trust')
     .option('--max-age <time>', 'the maximum age of its block, such as 10m, 24h, 7d (default: any)', parseDuration)
+    .option('--key <key>', 'require a proof of exactly this key of the state')
     .option('--refused', 'require a proof that the ledger refused a transaction')
     .option(
       '--succession <ids>',
@@ -53,6 +56,7 @@ export function registerVerify(program: Command): void {
       const verified = verifyProofFile(file, genesis, modules, depth === undefined ? {} : { leastDepth: depth });
       const succession = successionOf(verified, genesis);
       checkSuccession(file, succession, confirmed);
+      checkKey(file, verified, options.key);
       checkOutcome(file, verified, refused);
       const tooOld = ageFault(file, verified, maxAge);
       if (tooOld !== null) throw new FaultError(tooOld);
@@ -62,18 +66,24 @@ export function registerVerify(program: Command): void {
       );
       const shown = {
         ...added,
-        ...describe(file, verified, genesis, modules),
+        ...describe(file, verified, genesis, modules, options.key !== undefined),
         ...(added.proved !== undefined && { proved: added.proved }),
         ...(verified.finality === 'instant' && { succession }),
       };
-      const owner = verified.claim.type === 'state' ? verified.claim.key : '';
-      const text = indentedText(await toDisplayValue(shown, { modules, unitOf: unitsOfGenesis(genesis) }, owner));
+      const { claim } = verified;
+      const owner = claim.type === 'state' ? claim.key : '';
+      const isOwn =
+        claim.type === 'transaction' &&
+        isOwnRefusal(claim.receipt.code, claim.transaction.body.operations[claim.receipt.operation]?.kind);
+      const display = { modules, unitOf: unitsOfGenesis(genesis), isOwnRefusal: isOwn };
+      const text = indentedText(await toDisplayValue(shown, display, owner));
       contextOf(command).output.answer({ valid: true, ...shown }, () => `valid\n\n${text}`);
     });
 }
 
 interface VerifyOptions {
   readonly genesis: string;
+  readonly key?: string;
   readonly refused?: true;
   readonly succession: readonly BlockId[];
   readonly depth?: number;
@@ -143,14 +153,32 @@ function checkOutcome(file: string, verified: VerifiedProof, isRefusalWanted: bo
   );
 }
 
-function describe(file: string, verified: VerifiedProof, genesis: Genesis, modules: readonly ModuleCli[]): Fields {
+function checkKey(file: string, { claim }: VerifiedProof, wanted: string | undefined): void {
+  if (wanted === undefined || (claim.type === 'state' && claim.key === wanted)) return;
+  const about = claim.type === 'state' ? `the key "${escapeNonAscii(claim.key)}"` : 'a transaction';
+  throw new FaultError({
+    code: 'PROOF_OF_OTHER',
+    message: `${file} is about ${about}, not "${escapeNonAscii(wanted)}"`,
+    hint: 'ask for a proof of that key; installed modules write spaces, % and what is not ASCII as in a URL',
+  });
+}
+
+function describe(
+  file: string,
+  verified: VerifiedProof,
+  genesis: Genesis,
+  modules: readonly ModuleCli[],
+  isKeyDemanded: boolean,
+): Fields {
   const { claim, time: blockTime, assumption, faultModel, ...rest } = verified;
   const time = new Date(blockTime).toISOString();
   const work = verified.finality === 'probabilistic' ? { work: verified.work.toString() } : {};
   const under = { ...rest, ...work, time, faultModel, assumption };
   const included = verified.finality === 'probabilistic' ? `included, ${verified.depth} blocks deep` : null;
   if (claim.type === 'state') {
-    const state = stateEntry(claim.key, claim.value, blockTime, modules);
+    // Without the bundle, only the user can know that an installed module has such a key.
+    const absent = isKeyDemanded && isOfInstalledModule(claim.key) ? { key: claim.key, present: false } : null;
+    const state: Fields | null = stateEntry(claim.key, claim.value, blockTime, modules) ?? absent;
     if (state === null) throw unknownKey(file, claim.key);
     const what = state.present
       ? `the value of this key at ${time}`
@@ -169,6 +197,8 @@ function describe(file: string, verified: VerifiedProof, genesis: Genesis, modul
     succeeded,
     ...(succeeded ? {} : { code, concerns, ...(reason && { reason }) }),
     operations: transaction.body.operations.map(operation => fieldsOf(operation, modules)),
+    // Only its events show what an operation of an installed module has done, or that it waits for more signers.
+    ...(transaction.body.operations.some(({ kind }) => isOfInstalledModule(kind)) && { events: receipt.events }),
   };
   const what = succeeded
     ? 'that a transaction is'
@@ -182,6 +212,10 @@ const unknownKey = (file: string, key: string): FaultError =>
     message:
       `${file} proves that exactly the key "${escapeNonAscii(key)}" has no value, but such a key may never have one: ` +
       'this program knows no item, lot, balance, account, member or value with such a key',
-    hint: 'do not rely on it: compare the key with docs/protocol/state.md, "State keys", or ask several nodes',
+    hint:
+      'do not rely on it: compare the key with docs/protocol/state.md, "State keys", or ask several nodes' +
+      (isOfInstalledModule(key)
+        ? '; for an installed module, give --key the key that its source has for what you mean'
+        : ''),
     data: { key },
   });

@@ -3,8 +3,10 @@
 import { meaningOf } from '../../client/text/meanings.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { toBase64 } from '../../client/transactions/transaction-file.ts';
+import { isOfInstalledModule, storedValue } from '../../ledger/module/installed.ts';
 import { InvariantError } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
+import { decode } from '../../ledger/types/codec.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Fields, ModuleCli, ProvableEntry } from '../module-cli.ts';
 import { toJsonValue } from './display-values.ts';
@@ -43,6 +45,8 @@ export function stateEntry(
     if (family.describe) return { key, ...family.describe(value, time) };
     return { key, present: value !== null, ...named, ...(value && valueFields(family, key, value)) };
   }
+  const stored = value !== null && isOfInstalledModule(key) ? decode(storedValue, value) : null;
+  if (stored?.ok) return { key: escapeNonAscii(key), present: true, ...stored.value };
   return value && { key: escapeNonAscii(key), present: true, value: toBase64(value) };
 }
 

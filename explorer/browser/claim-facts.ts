@@ -1,5 +1,7 @@
 /** Shows the content of a proof. All of it is read from the proof, and none is asked of a node. */
+
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
+import { isOfInstalledModule, storedValue } from '../../ledger/module/installed.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
 import { type Token, tokens } from '../../ledger/system/tokens/token.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -23,6 +25,7 @@ function decoded(codec: Codec<unknown> | undefined, bytes: Bytes, scope: Scope):
 
 /** Keys are declared like `tokens/balance/<symbol>/<address>`. The longest beginning tells their family. */
 function codecOfKey(key: string): Codec<unknown> | undefined {
+  if (isOfInstalledModule(key)) return storedValue;
   const families = MODULES.flatMap(({ state }) => Object.entries(state))
     .map(([form, { entry }]) => ({ start: form.split('<')[0]!, codec: entry.codec }))
     .filter(({ start }) => key.startsWith(start));

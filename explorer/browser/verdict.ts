@@ -32,7 +32,8 @@ export const faultLine = (lead: string, { code, message, hint }: Fault): HTMLEle
 function failureIn({ claim }: VerifiedProof): string | null {
   if (claim.type !== 'transaction') return null;
   const { succeeded, code } = outcomeOf(claim.receipt);
-  return succeeded ? null : `it was refused, and had no effect: ${refusalText(code)}`;
+  const refused = claim.transaction.body.operations[claim.receipt.operation];
+  return succeeded ? null : `it was refused, and had no effect: ${refusalText(code, refused?.kind)}`;
 }
 
 export function verdictLine(verified: VerifiedProof): HTMLElement {

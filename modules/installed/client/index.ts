@@ -20,4 +20,5 @@ export {
   query,
   type View,
 } from './definitions.ts';
+export { entryKey, verifyEntry } from './proof.ts';
 export { runQuery } from './query.ts';
