@@ -16,6 +16,8 @@ export interface ModulePages {
   readonly search?: ModuleSearch;
   /** By kind. An operation without a description is shown with its kind and its fields. */
   readonly operations?: OperationDescriptions;
+  /** For kinds that are not known in advance; null if the kind is not of this module. */
+  readonly describe?: (kind: string) => OperationDescription<never> | null;
   /** What a refusal concerns, as a link or an amount; null if this module does not know. */
   readonly concern?: (receipt: Receipt, transaction: TransactionJson, names: Names) => Part;
   /** The word for a transaction that succeeded, if `Done` would say too much; otherwise null. */
@@ -79,6 +81,8 @@ export interface OperationContext {
   readonly call: RpcCall;
   readonly names: Names;
   readonly sender: string;
+  /** Of its block; null while it waits. */
+  readonly height?: number | null;
   /** What the operation is for; null if no operation before it says so. */
   readonly reference: Html | null;
   /** That of the whole transaction; null while it waits. */

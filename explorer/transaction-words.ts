@@ -14,7 +14,9 @@ import { capitalize } from './text.ts';
  * shape of its module's schema, because the API returns no other under the same kind.
  */
 function descriptionOf({ kind, payload }: Operation, modules: Modules): OperationDescription<unknown> | null {
-  const found = modules.find(({ operations = {} }) => Object.hasOwn(operations, kind))?.operations?.[kind];
+  const found =
+    modules.find(({ operations = {} }) => Object.hasOwn(operations, kind))?.operations?.[kind] ??
+    modules.flatMap(({ describe }) => describe?.(kind) ?? [])[0];
   return found === undefined || payload === null ? null : (found as OperationDescription<unknown>);
 }
 

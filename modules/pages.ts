@@ -6,6 +6,7 @@ import { commitPages } from './commit/pages.ts';
 import { coordinationPages } from './coordination/pages.ts';
 import { dealsPages } from './deals/pages/module.ts';
 import { evmPages } from './evm/pages/module.ts';
+import { installedPages } from './installed/pages/module.ts';
 import { kvPages } from './kv/pages/module.ts';
 import { membersPages } from './members/pages/module.ts';
 import { sourcesPages } from './sources/pages/module.ts';
@@ -28,4 +29,5 @@ export const MODULE_PAGES: Modules = [
   collectionsPages,
   coordinationPages,
   commitPages,
+  installedPages,
 ];

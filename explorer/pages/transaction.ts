@@ -1,6 +1,6 @@
 import type { KnownTransaction, Receipt } from '../../client/api.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
-import { refusalText } from '../../client/transactions/refusals.ts';
+import { fetchRefusalText, isOwnRefusal } from '../../client/transactions/refusals.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { ok } from '../../ledger/types/errors.ts';
 import { concernsTime } from '../../modules/rules.ts';
@@ -116,9 +116,10 @@ async function stateOf(view: View): Promise<Html> {
     return html`<p class="state"><strong>Duplicate:</strong> ${reason}.</p>`;
   }
   const { code, concerns, operation } = receipt;
+  const kind = transaction.operations[operation]?.kind;
   return warning('Refused', [
     transaction.operations.length === 1 ? null : ` because of part ${operation + 1}`,
-    `: ${refusalText(code)}`,
+    `: ${await fetchRefusalText(view.call, { code, height: known.height }, kind)}`,
     concerns === '' ? null : html` (${await concernOf(receipt, view)})`,
     html`. Nothing was changed. <small>${code}, ${finality}</small>`,
   ]);
@@ -128,6 +129,7 @@ async function stateOf(view: View): Promise<Html> {
 async function concernOf(receipt: Receipt, { known, names, modules }: View): Promise<Part> {
   const { code, concerns } = receipt;
   if (names.accountMembers.has(concerns)) return accountLink(names, concerns);
+  if (isOwnRefusal(code, known.transaction.operations[receipt.operation]?.kind)) return concerns;
   if (concernsTime(code, concerns)) return timeElement(formatTimestamp(Number(concerns)));
   const shown = await firstAnswer(modules, ({ concern }) => concern?.(receipt, known.transaction, names));
   if (shown !== null) return shown;
@@ -145,7 +147,7 @@ interface OperationPart {
 async function partOf(operation: Operation, { call, known, names, modules }: View): Promise<OperationPart> {
   const { id, sender, operations } = known.transaction;
   const reference = referenceOf(operations, operation, modules);
-  const context = { call, names, sender, reference, receipt: known.receipt };
+  const context = { call, names, sender, reference, height: known.height, receipt: known.receipt };
   const { facts, sent, isWhole } = await detailOf(operation, context, modules);
   const rest = isWhole ? null : cutOff(id, `These are only the first ${sent.length} characters.`);
   return {

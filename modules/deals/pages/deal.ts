@@ -33,6 +33,7 @@ import {
   type ViewedAccount,
   valuesOf,
 } from '../../../explorer/module.ts';
+import { isOfInstalledModule } from '../../../ledger/module/installed.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
 import {
   type DealStatus,
@@ -134,7 +135,9 @@ async function dealsOf(call: RpcCall, ids: readonly string[]): Promise<readonly 
 }
 
 export async function dealsOfTransaction(call: RpcCall, { receipt }: KnownTransaction): Promise<Addition> {
-  const ids = [...new Set(receipt?.events.flatMap(({ attributes }) => attributes.deal ?? []))];
+  // An installed module can have deals of its own.
+  const events = receipt?.events.filter(({ kind }) => !isOfInstalledModule(kind)) ?? [];
+  const ids = [...new Set(events.flatMap(({ attributes }) => attributes.deal ?? []))];
   const views = await dealsOf(call, ids.slice(0, DEALS_MAX));
   const others = ids.slice(DEALS_MAX);
   return {

@@ -58,7 +58,8 @@ const endOf = (id: string, transaction: string, events: readonly LedgerEvent[]):
 
 /** The current state of the proposals that a transaction made, voted for or withdrew. */
 async function proposalsOf(call: RpcCall, known: KnownTransaction): Promise<readonly ProposalView[]> {
-  const events = known.receipt?.events ?? [];
+  // An installed module can have proposals of its own.
+  const events = known.receipt?.events.filter(({ kind }) => kind.startsWith('validators.')) ?? [];
   const ids = new Set(events.flatMap(({ attributes }) => attributes.proposal ?? []));
   if (ids.size === 0) return [];
   const listed = await fetchWholeList(page => call('validator_listProposals', page));

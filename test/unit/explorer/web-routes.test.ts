@@ -182,6 +182,11 @@ test('every page has a test here', () => {
     // test/modules/sources/e2e/publish.test.ts
     '/contract/:address/source',
     '/contract/:address/view',
+    // test/modules/installed/e2e/surfaces.test.ts
+    '/modules',
+    '/module/:name',
+    '/module/:name/entries',
+    '/bundle/:hash',
   ];
   expect(new Set([...VISITS.map(([route]) => route), ...others])).toEqual(new Set(Object.keys(pages)));
 });
