@@ -241,6 +241,11 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     /^Proposal that the network sets limits.operationsMax=50 from height 9$/,
   ],
   ['validators.proposeEngine', { engine: 'pbft' }, /^Proposal that the network moves to the engine pbft$/],
+  [
+    'validators.proposeModule',
+    { name: 'counter', hash: PROPOSAL_ID, from: 0 },
+    /^Proposal that the network runs the bundle (5a)+ as the module counter$/,
+  ],
   ['validators.vote', { proposal: PROPOSAL_ID }, /^Vote for the proposal 5a5a5a5a…$/],
   ['validators.withdraw', { proposal: PROPOSAL_ID }, /^Withdrawal of support for the proposal 5a5a5a5a…$/],
   [
