@@ -57,8 +57,11 @@ export const describeOperation: NonNullable<ModulePages['describe']> = kind => {
   );
 };
 
-const paymentRow = ({ attributes: { token, from, to, amount: units } }: ReceiptEvent, names: Names): Row => ({
-  what: html`Payment of ${amount(names, units!, token!)} from ${accountLink(names, from!)} to ${accountLink(names, to!)}`,
+const paymentRow = (
+  { attributes: { token = '', from = '', to = '', amount: units = '' } }: ReceiptEvent,
+  names: Names,
+): Row => ({
+  what: html`Payment of ${amount(names, units, token)} from ${accountLink(names, from)} to ${accountLink(names, to)}`,
   about: [],
 });
 
