@@ -4,14 +4,15 @@
  */
 
 export { isLoopback } from '../node/home/config.ts';
-export { makeDirectory } from '../node/home/directory.ts';
 export { stateFileOf } from '../node/home/imported-state.ts';
 export { openKey } from '../node/home/keys.ts';
 export { checkDirectoryOwner } from '../node/home/owner.ts';
-export { replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
+export { installFile, replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
 export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
 export { type Context, contextOf, redactedUrls, rpcOptionText } from './context.ts';
+export type { Examination, ExaminedHome } from './doctor/examination.ts';
+export { atFault, type Finding, fine, unknown, warning } from './doctor/finding.ts';
 export { EXIT_FAILED, exitCodeOf, faultLine, faultOf, isSystemError, usageError } from './fault.ts';
 export { tryLockFile } from './file-lock.ts';
 export { type Card, cardId, rolesOf } from './genesis/card.ts';
@@ -92,6 +93,7 @@ export { indentedText } from './output/indented-text.ts';
 export { fieldTable, printable, printableLines, table } from './output/layout.ts';
 export type { Output } from './output/output.ts';
 export { syncToDisk, writeOutputFile } from './output/output-file.ts';
+export { quoted } from './output/shell.ts';
 export { type UnitOf, unitsOfNode } from './output/units.ts';
 export { moduleFolder } from './package-paths.ts';
 export {

@@ -1,15 +1,14 @@
 /** The commands that make, fetch and install the files of bundles. */
-import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Command } from 'commander';
 import {
   checkDirectoryOwner,
   contextOf,
-  makeDirectory,
+  installFile,
   paragraph,
   parseHash,
   readText,
-  replaceLargeFile,
   usageError,
   writeOutputFile,
 } from '../../../cli/module.ts';
@@ -63,13 +62,14 @@ async function install(file: string, options: { readonly hash?: Hash }, command:
       'get the file that was proposed; quorate validators proposals shows its hash',
     );
   const installed = bundleFile(home, hash);
-  await makeDirectory(dirname(installed));
-  await replaceLargeFile(installed, [utf8(bundle)]);
+  const bytes = utf8(bundle);
+  const isNew = !existsSync(installed) || !readFileSync(installed).equals(bytes);
+  if (isNew) await installFile(installed, bytes);
   const { name } = declarations;
   output.answer(
-    { name, hash, file: installed },
+    { name, hash, file: installed, isNew },
     () =>
-      `installed the module ${name} in ${home}; the node runs it once the validators have admitted it\nhash ${hash}`,
+      `${isNew ? 'installed' : 'already installed:'} the module ${name} in ${home}; the node runs it once the validators have admitted it\nhash ${hash}`,
   );
 }
 
