@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
+import type { RestoredCode } from '../../node/backup/code.ts';
 import type { Description, Progress } from '../../node/backup/description.ts';
 import type { Restored } from '../../node/backup/restore.ts';
 import { type Context, contextOf } from '../context.ts';
@@ -26,7 +27,7 @@ export function registerBackup(node: Command): void {
     .addHelpText(
       'after',
       paragraph(
-        'Has the chain, the state, the settings, the genesis, and the private collections, which only keys/node.key opens. See docs/backup.md.',
+        'Has the chain, the state, the settings, the genesis, the installed modules, and the private collections, which only keys/node.key opens. See docs/backup.md.',
       ),
     )
     .addHelpText('after', '\nExample:\n  quorate node backup --home net/node0 --out node0.tar')
@@ -73,6 +74,23 @@ const COLLECTIONS: Readonly<Record<Restored['collections'], string>> = {
   kept: 'those of the home stay',
 };
 
+const moduleRows = (label: string, files: readonly string[]): (readonly [string, string])[] =>
+  files.map((name, i) => [i === 0 ? label : '', name]);
+
+/** A restore decides what code a node runs, which its operator must not overlook. */
+function moduleAdvice(file: string, home: string, { restored, withheld }: RestoredCode): string[] {
+  const advice: string[] = [];
+  if (restored.length > 0)
+    advice.push('The node will run the modules above. If the backup is not your own, read them, or delete them.');
+  if (withheld.length > 0)
+    advice.push(
+      'The modules that are left out were not installed under the key of this node. Read those that quorate doctor asks for:',
+      `  tar --extract --to-stdout --file ${quoted(file)} ${withheld[0]} > bundle.js`,
+      `  quorate module install bundle.js --home ${quoted(home)}`,
+    );
+  return advice;
+}
+
 async function backup(file: string, withKeys: boolean, { home, output }: Context): Promise<void> {
   checkPlace(file);
   const { writeBackup } = await import('../../node/backup/backup.ts');
@@ -81,14 +99,20 @@ async function backup(file: string, withKeys: boolean, { home, output }: Context
     output.note('the validator’s key is not in the backup: its signer has it');
   if (!withKeys && written.hasCollections)
     output.note('the private collections are encrypted: keep a copy of keys/node.key, or they cannot be restored');
+  for (const name of written.modules.changed)
+    output.note(`${name} is not in the backup: it was changed after its installation, so install it again`);
   const size = `${(written.bytes / MEGABYTE).toFixed(1)} MB`;
-  output.answer({ file, ...written }, () => fieldTable([['file', file], ['size', size], ...fieldsOf(written)]));
+  output.answer({ file, ...written }, () =>
+    fieldTable([['file', file], ['size', size], ...fieldsOf(written), ...moduleRows('modules', written.modules.saved)]),
+  );
 }
 
 async function checkOnly(file: string, { output }: Context): Promise<void> {
   const { checkBackup } = await import('../../node/backup/restore.ts');
-  const { description } = await withProgress(output, progress => checkBackup(file, progress));
-  output.answer({ file, ...description }, () => `${fieldTable(fieldsOf(description))}\nThe backup is whole.`);
+  const { description, code } = await withProgress(output, progress => checkBackup(file, progress));
+  const saved = [...code.files.keys()];
+  const rows = [...fieldsOf(description), ...moduleRows('modules', saved)];
+  output.answer({ file, ...description, modules: { saved } }, () => `${fieldTable(rows)}\nThe backup is whole.`);
 }
 
 async function restore(file: string, { home, output }: Context): Promise<void> {
@@ -107,8 +131,12 @@ async function restore(file: string, { home, output }: Context): Promise<void> {
         ...fieldsOf(restored),
         ['collections', COLLECTIONS[restored.collections]],
         ['kept', restored.kept.join(', ') || '-'],
+        ...moduleRows('modules installed', restored.modules.restored),
+        ...moduleRows('modules kept', restored.modules.kept),
+        ...moduleRows('modules left out', restored.modules.withheld),
       ]),
       '',
+      ...moduleAdvice(file, home, restored.modules),
       ...(hasKeys ? [] : [`Copy the keys of the node to ${join(home, 'keys')}.`]),
       `Make sure that no other node runs with these keys. Then: quorate node start --home ${quoted(home)}`,
       'A validator votes again once the others show that it cannot contradict its earlier votes.',

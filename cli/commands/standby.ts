@@ -84,9 +84,11 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
   const changeConfig = prepareChange(join(home, 'config.toml'), 'validator', { signer, standby: true });
   const [ports] = await choosePorts(0, 1);
 
+  let modules: readonly string[] = [];
   const nodeKey = publicKeyText(
     await createDirectory(out, 'HOME_EXISTS', async draft => {
       const key = homes.writeStandbyHome(draft, primary, { signer, ports: ports! });
+      modules = await homes.copyInstalledCode(draft, primary);
       if (signerHome !== null)
         await createDirectory(signerHome, 'HOME_EXISTS', inner =>
           homes.writeSignerHome(inner, primary, validator.self),
@@ -102,7 +104,7 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
   const { name = 'NAME', member = 'MEMBER' } =
     genesis.nodes.find(node => node.key === publicKeyOf(primary.nodeKey)) ?? {};
   const wallet = member === 'MEMBER' ? 'WALLET' : member;
-  output.answer({ primary: home, standby: out, signer: signerHome, nodeKey, rpcUrl }, () =>
+  output.answer({ primary: home, standby: out, signer: signerHome, nodeKey, rpcUrl, modules }, () =>
     [
       'Start each of these, in a terminal or as a service:',
       ...(signerHome === null ? [] : [`  ${COMMAND} signer --home ${quoted(signerHome)}`]),
@@ -110,6 +112,9 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
       'Admit the standby, with a wallet that manages the member:',
       `  ${COMMAND} members add-node ${nodeKey} --name ${quoted(`${name}-standby`)} --member ${member} --role validator --wallet ${wallet}`,
       ...(signerHome === null ? [] : [`Keep a copy of ${validatorKeyPath(signerHome)}: no backup of a node has it.`]),
+      ...(modules.length === 0
+        ? []
+        : ['The standby has the modules of the primary. Install later ones in both homes.']),
       `The standby answers at ${rpcUrl}, and admits the same callers. Its settings are in ${join(out, 'config.toml')}.`,
     ].join('\n'),
   );

@@ -19,7 +19,8 @@ import { isRunning } from '../home/owner.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { bytesEntry, DESCRIPTION, type Entry, fileEntry, writeArchive } from './archive.ts';
-import { type Description, FORMAT, type Progress } from './description.ts';
+import { codeEntries, type SavedCode } from './code.ts';
+import { type Description, FORMAT, FORMAT_WITHOUT_CODE, type Progress } from './description.ts';
 import { copyLive } from './live-copy.ts';
 import { isSealedDirectory, sealedEntry } from './sealing.ts';
 
@@ -37,13 +38,19 @@ function filesOf(home: string): Files {
   return { path: home, config, genesis, dataDirectory: resolve(home, config.storage.directory) };
 }
 
+interface Written extends Description {
+  readonly bytes: number;
+  readonly hasCollections: boolean;
+  readonly modules: SavedCode;
+}
+
 /** Throws NO_DATA, BACKUP_EXISTS, BACKUP_FAILED, and the faults of the settings and of the store. */
 export async function writeBackup(
   home: string,
   file: string,
   withKeys: boolean,
   { stage, signal }: Progress,
-): Promise<Description & { readonly bytes: number; readonly hasCollections: boolean }> {
+): Promise<Written> {
   const files = filesOf(home);
   const { genesis, dataDirectory } = files;
   if (existsSync(file)) throw exists(file);
@@ -57,8 +64,10 @@ export async function writeBackup(
     await once(output, 'ready');
     const { height, data, services } = await copyFinalData(files, copy);
     const sealed = await privateEntries(home, dataDirectory, services);
+    // After the data, so that it has whatever those blocks have run.
+    const { entries: code, ...modules } = codeEntries(home);
     const description: Description = {
-      format: FORMAT,
+      format: code.length > 0 ? FORMAT : FORMAT_WITHOUT_CODE,
       chainId: genesis.chainId,
       genesisId: genesisId(genesis),
       height,
@@ -66,7 +75,7 @@ export async function writeBackup(
       withKeys,
     };
     const described = bytesEntry(DESCRIPTION, utf8(`${JSON.stringify(description, null, 2)}\n`));
-    const entries = [described, ...(await homeEntries(home, dataDirectory, withKeys)), ...data, ...sealed];
+    const entries = [described, ...(await homeEntries(home, dataDirectory, withKeys)), ...code, ...data, ...sealed];
     const show = stage(
       'Writing the backup',
       entries.reduce((sum, { size }) => sum + size, 0),
@@ -79,7 +88,7 @@ export async function writeBackup(
     await writeArchive(entries, output, wrote, signal);
     await rename(draft, file);
     await syncDirectory(dirname(file));
-    return { ...description, bytes: (await stat(file)).size, hasCollections: sealed.length > 0 };
+    return { ...description, bytes: (await stat(file)).size, hasCollections: sealed.length > 0, modules };
   } finally {
     output.destroy();
     await rm(draft, { force: true });

@@ -12,11 +12,13 @@ import { loadConfig, parseConfig } from '../home/config.ts';
 import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
 import { loadGenesis } from '../home/home.ts';
 import { STATE_FILE } from '../home/imported-state.ts';
+import { matchesName } from '../home/installed-code.ts';
 import { loadKey } from '../home/keys.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { replaceLargeFile } from '../home/replace-file.ts';
 import { DESCRIPTION, damaged, type Entry, readArchive } from './archive.ts';
 import { isHomeFile } from './backup.ts';
+import { type BackedUpCode, CODE_MAC, isCodeEntry, type RestoredCode, restoreCode } from './code.ts';
 import { type Description, type Progress, parseDescription } from './description.ts';
 import { hasFiles, isSealedDirectory, sealedDirectory, unseal } from './sealing.ts';
 
@@ -28,11 +30,14 @@ const HOME_BYTES_MAX = 512 * 1024 * 1024;
 interface Checked {
   readonly description: Description;
   readonly homeFiles: ReadonlyMap<string, Buffer>;
+  readonly code: BackedUpCode;
 }
 
 /** Reads the whole backup, and writes nothing. Throws NOT_A_BACKUP, BACKUP_DAMAGED and FORMAT_TOO_NEW. */
 export async function checkBackup(file: string, { stage, signal }: Progress): Promise<Checked> {
   const homeFiles = new Map<string, Buffer>();
+  const codeFiles = new Map<string, Buffer>();
+  let mac: Buffer | null = null;
   let description: Description | undefined;
   let homeBytes = 0;
 
@@ -42,17 +47,21 @@ export async function checkBackup(file: string, { stage, signal }: Progress): Pr
       return;
     }
     homeBytes += size;
-    if ((name !== DESCRIPTION && !isHomeFile(name)) || homeBytes > HOME_BYTES_MAX)
-      throw damaged(file, `${name} does not belong to it`);
+    const belongs = name === DESCRIPTION || name === CODE_MAC || isHomeFile(name) || isCodeEntry(name);
+    if (!belongs || homeBytes > HOME_BYTES_MAX) throw damaged(file, `${name} does not belong to it`);
     const bytes = await buffer(read() as AsyncIterable<Uint8Array>);
     if (name === DESCRIPTION) description = parseDescription(file, bytes);
+    else if (name === CODE_MAC) mac = bytes;
+    else if (isCodeEntry(name)) codeFiles.set(name, bytes);
     else homeFiles.set(name, bytes);
   }
 
   await readArchive(file, visit, stage('Checking the backup', (await stat(file)).size), signal);
   const missing = ['config.toml', 'genesis.json'].find(name => !homeFiles.has(name));
   if (missing !== undefined) throw damaged(file, `${missing} is missing`);
-  return { description: description!, homeFiles };
+  for (const [name, bytes] of codeFiles)
+    if (!matchesName(name, bytes)) throw damaged(file, `${name} does not have the hash in its name`);
+  return { description: description!, homeFiles, code: { files: codeFiles, mac } };
 }
 
 export interface Restored extends Description {
@@ -60,14 +69,15 @@ export interface Restored extends Description {
   readonly kept: readonly string[];
   /** `sealed`: they wait for the node's key. `withheld`: they are of another node. `kept`: the home has newer ones. */
   readonly collections: 'none' | 'restored' | 'sealed' | 'withheld' | 'kept';
+  readonly modules: RestoredCode;
 }
 
 /**
- * Adds to `home` what it lacks, and never replaces a file. Throws the faults of {@link checkBackup}, DATA_EXISTS,
- * WRONG_GENESIS and NOT_DATA_OWNER before it writes anything.
+ * Adds to `home` what it lacks, and replaces no file but installed code that was changed. Throws the faults of
+ * {@link checkBackup}, DATA_EXISTS, WRONG_GENESIS and NOT_DATA_OWNER before it writes anything.
  */
 export async function restoreBackup(file: string, home: string, progress: Progress): Promise<Restored> {
-  const { description, homeFiles } = await checkBackup(file, progress);
+  const { description, homeFiles, code } = await checkBackup(file, progress);
   const has = (name: string): boolean => existsSync(join(home, name));
   const config = has('config.toml')
     ? loadConfig(join(home, 'config.toml'), process.env)
@@ -95,10 +105,12 @@ export async function restoreBackup(file: string, home: string, progress: Progre
   }
 
   let collections: Restored['collections'] = 'none';
+  let modules: RestoredCode;
   const draft = join(dataDirectory, 'restoring');
   await rm(draft, { recursive: true, force: true });
   try {
     await extractData(file, draft, progress);
+    modules = await restoreCode(home, code, ownKey);
     for (const [name, bytes] of homeFiles) if (!kept.includes(name)) await writeDurably(join(home, name), bytes);
     await restoreStateFile(join(draft, STATE_FILE), join(home, STATE_FILE));
     const names = await readdir(draft);
@@ -119,7 +131,7 @@ export async function restoreBackup(file: string, home: string, progress: Progre
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
-  return { ...description, kept, collections };
+  return { ...description, kept, collections, modules };
 }
 
 async function extractData(file: string, to: string, { stage, signal }: Progress): Promise<void> {

@@ -5,12 +5,14 @@ import { dirname, join } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import { configAfter } from '../../ledger/chain-config.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-import { withStore } from '../audit/stopped-node.ts';
+import { CODE_FOLDERS, withStore } from '../audit/stopped-node.ts';
 import { configText } from '../home/config.ts';
 import { syncDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
 import { copyStateFile, loadImportedState } from '../home/imported-state.ts';
+import { readInstalledCode } from '../home/installed-code.ts';
 import { createKey, validatorKeyPath } from '../home/keys.ts';
+import { installFile } from '../home/replace-file.ts';
 import { endpointText, moduleValuesOf } from '../home/settings.ts';
 import { peerAddress } from '../network/multiaddr.ts';
 import { inheritAccess } from '../rpc/auth/related-homes.ts';
@@ -50,6 +52,13 @@ export async function writeSignerHome(directory: string, primary: Home, validato
 export async function removeMovedKey(primaryHome: string, signerHome: string): Promise<void> {
   for (const directory of [signerHome, dirname(signerHome)]) await syncDirectory(directory);
   rmSync(validatorKeyPath(primaryHome));
+}
+
+/** The standby executes the same blocks, for the same operator. Returns the names of the files. */
+export async function copyInstalledCode(directory: string, primary: Home): Promise<string[]> {
+  const { intact } = readInstalledCode(primary.path, CODE_FOLDERS);
+  for (const [name, bytes] of intact) await installFile(join(directory, name), bytes);
+  return [...intact.keys()];
 }
 
 export interface StandbyHome {

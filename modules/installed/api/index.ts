@@ -1,6 +1,6 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import type { ModuleApi } from '../../../node/module.ts';
-import { hostIn } from '../bundle/folder.ts';
+import { BUNDLE_FOLDER, hostIn } from '../bundle/folder.ts';
 import { type Installations, startInstallations } from './installations.ts';
 import { queryMethod } from './query.ts';
 import { versionMethods } from './versions.ts';
@@ -11,6 +11,7 @@ export const installedApi: ModuleApi = {
   name,
   rulesIn: home =>
     ledgerModule({ name, uses: [], operations: [], state: {}, events: {}, refusals: {}, host: hostIn(home) }),
+  codeFolder: BUNDLE_FOLDER,
   start: startInstallations,
   methods({ chain, state, node, services }) {
     const ports = { chain, state, node, installations: () => services.get(name) as Installations };

@@ -7,7 +7,9 @@ import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { type LoadedModule, loadBundle } from '../realm/load.ts';
 
-export const bundleFile = (home: string, hash: Hash): string => join(resolve(home), 'modules', `${hash}.js`);
+export const BUNDLE_FOLDER = 'modules';
+
+export const bundleFile = (home: string, hash: Hash): string => join(resolve(home), BUNDLE_FOLDER, `${hash}.js`);
 
 /** Returns null if the file is missing. Throws MODULE_CHANGED if it does not have the hash in its name. */
 export function readInstalled(home: string, hash: Hash): string | null {
@@ -17,7 +19,8 @@ export function readInstalled(home: string, hash: Hash): string | null {
   if (sha256Hex(bytes) === hash) return bytes.toString();
   throw new FaultError({
     code: 'MODULE_CHANGED',
-    message: `${file} was changed after it was installed: its hash is now ${sha256Hex(bytes)}`,
+    // Clients can get this message, so it does not say where the home is.
+    message: `${BUNDLE_FOLDER}/${hash}.js in the node's home was changed after it was installed: its hash is now ${sha256Hex(bytes)}`,
     hint: `install the original again with quorate module install, and start the node; quorate module get ${hash} fetches it from another node`,
     data: { hash },
   });
@@ -43,9 +46,10 @@ function required(home: string, version: ModuleVersion): LoadedModule {
     const module = findInstalled(home, version.hash);
     if (module !== null) return module;
   } catch (error) {
-    if (error instanceof FaultError) throw error;
     const missing = notInstalled(version);
-    throw new FaultError({ ...missing, message: `${missing.message}: ${(error as Error).message}` });
+    if (error instanceof FaultError) throw new FaultError({ ...error.toJSON(), data: missing.data });
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new FaultError({ ...missing, message: `${missing.message}, or cannot read: ${code ?? message}` });
   }
   throw notInstalled(version);
 }
