@@ -351,7 +351,10 @@ function simulate(submitter: Submitter): Method {
   return method({
     name: 'tx_simulate',
     summary: 'Returns the receipt that a transaction would get now, without recording it.',
-    notes: ['The transaction has to be signed, so a dishonest node could submit it: ask a node that you trust.'],
+    notes: [
+      'The transaction has to be signed, so a dishonest node could submit it: ask a node that you trust.',
+      'A node that cannot run an installed module of the next block answers MODULE_NOT_INSTALLED or MODULE_CHANGED.',
+    ],
     params: { tx: transactionText },
     result: receiptObject,
     errors: ['BUSY', 'DUPLICATE', ...FORMAT_ERRORS, ...ADMISSION_ERRORS, 'AFTER_NOT_RECORDED'],
