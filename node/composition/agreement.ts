@@ -20,6 +20,7 @@ import { createFinality } from '../agreement/finality.ts';
 import { createHeldBlocks, type HeldBlocks } from '../agreement/held-blocks.ts';
 import { createIncoming } from '../agreement/incoming.ts';
 import { watchLedgerTime } from '../agreement/ledger-time.ts';
+import { watchModules } from '../agreement/module-changes.ts';
 import { createPerformer } from '../agreement/perform.ts';
 import type { AgreementPorts } from '../agreement/ports.ts';
 import { configOf, otherValidators } from '../agreement/registered-validators.ts';
@@ -177,6 +178,7 @@ function createParts(ports: AgreementPorts) {
   );
   const checkLedgerTime = watchLedgerTime(params, clock.now, log);
   const logConfigChanges = watchConfig(chain.rules, chain.head, log);
+  const logModuleChanges = watchModules(chain.rules.host, chain.head, log);
 
   /** The ledger has a new head: informs the engine and releases what older heights needed. */
   function applied(): void {
@@ -189,6 +191,7 @@ function createParts(ports: AgreementPorts) {
     post({ type: 'applied', head: id, header, config: configOf(chain.rules, chain.head) });
     performer.retryOrphans();
     logConfigChanges(chain.head);
+    logModuleChanges(chain.head);
   }
 
   function finalised(block: FinalBlock): void {

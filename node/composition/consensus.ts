@@ -20,6 +20,7 @@ import { startRebroadcast } from '../intake/rebroadcast.ts';
 import { createThroughput } from '../intake/throughput.ts';
 import { createTransactionBatches } from '../intake/transaction-batches.ts';
 import { WAITERS_MAX } from '../limits.ts';
+import { createFailureLog } from '../log/failure-log.ts';
 import type { Log } from '../log/log.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
 import { blockTimeRange, chainReader, finalReceipt } from '../rpc/adapters.ts';
@@ -52,6 +53,7 @@ export async function createConsensus(context: Context, ledger: Ledger, votesLos
   const evidence = openEvidence(home.dataDirectory, log);
   const overdueTimer = createOverdueTimer(params);
   const overdueMs = (): Millis => overdueTimer.overdueMs(pool.oldestWaitingSince(), agreement.now());
+  const logFailures = createFailureLog(log);
   const agreement: Agreement = createAgreement({
     home,
     networkId,
@@ -79,6 +81,7 @@ export async function createConsensus(context: Context, ledger: Ledger, votesLos
       ledger.updateIndexes(final);
       transactions.recordBlock(final.block.transactions);
       overdueTimer.decided();
+      logFailures(final);
       reportBlock(context, final, times);
     },
     restart,
@@ -169,12 +172,7 @@ function createTransactionPath(context: Context, { chain, store, inForce }: Ledg
   return { pool, intake, flush: batches.flush, recordBlock: throughput.recordBlock, stopPacer: pacer.stop };
 }
 
-function reportBlock({ log, metrics }: Context, { block, failures }: FinalBlock, times: BlockTimes): void {
-  for (const failure of failures)
-    log.error(
-      { ...failure },
-      'an operation was refused and undone because of a defect in this program: please report it',
-    );
+function reportBlock({ log, metrics }: Context, { block }: FinalBlock, times: BlockTimes): void {
   const transactions = block.transactions.length;
   metrics.finalised(transactions, times);
   const { decisionMs, executionMs } = times;
