@@ -47,6 +47,8 @@ export async function openLedger(context: Context) {
   const loadImported = () => loadImportedState(home.path, genesis);
   const chain = await resumeChain(genesis, context.modules.rules, store, cache, progress, loadImported);
   await applySuccessions(chain, module.spec.certificate, store);
+  // Otherwise the node would start, and stop at the next block. A new node may yet skip that block with a snapshot.
+  if (store.hasCaughtUp || store.oldest > 0) for (const version of chain.final.voted.modules) chain.rules.host(version);
   const stateIndexes = new Map<StateIndex, OpenStateIndex>();
   for (const index of indexes.state) {
     const opened = await openStateIndex(index, chain, store, cache.keyPages, read => progress(index.name, read));

@@ -4,6 +4,7 @@ import { isValidator } from '../../consensus/state.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
 import { nodes } from '../../ledger/system/members/network-node.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
+import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import type { BlockTimer } from '../agreement/block-times.ts';
 import type { Engine } from '../agreement/engine.ts';
@@ -102,10 +103,16 @@ export function setUpSync(ports: AgreementPorts, { network, outages, finality, e
     unknownSuccession: forkDetector.unknownSuccession,
   });
 
+  /** Blocks are replayed while a snapshot is searched for. With that, the node needs no earlier version of a module. */
+  async function failUnlessSkipped(error: unknown): Promise<never> {
+    if (error instanceof FaultError && error.code.startsWith('MODULE_')) await client.withoutSnapshot();
+    throw error;
+  }
+
   async function apply(certified: CertifiedBlock, from: PublicKey): Promise<ApplyVerdict> {
     const { header } = certified.block;
     forkDetector.observe(from, header);
-    const verdict = await importBlock(certified, from);
+    const verdict = await importBlock(certified, from).catch(failUnlessSkipped);
     if (verdict === 'ok') networkHeight.blockDelivered(from, header.height);
     return verdict;
   }

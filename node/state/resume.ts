@@ -88,8 +88,6 @@ export async function resumeChain(
     await finalize(chain, store, block.id, certificate);
     progress('replay', done + 1);
   }
-  // Otherwise the node would start, and stop at the next block.
-  for (const version of chain.final.voted.modules) rules.host(version);
   return chain;
 }
 

@@ -62,6 +62,8 @@ export interface SnapshotSyncPorts {
 export interface SnapshotSync extends Omit<SyncClient, 'target' | 'stop' | 'pause' | 'resume'> {
   /** This node's ledger is up to date: an unfinished download will not be continued. */
   caughtUp(): void;
+  /** Resolves at once, or when the search that is under way has failed. Never if the node restarts or stops instead. */
+  withoutSnapshot(): Promise<void>;
   /** Resolves when the download has stopped writing to the disk. */
   stop(): Promise<void>;
 }
@@ -75,6 +77,7 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   let retryTimer: NodeJS.Timeout | null = null;
   const abort = new AbortController();
   let running: Promise<void> | null = null;
+  let searchFailed: Promise<void> = Promise.resolve();
   /** Whether an unfinished download may have left data on the disk, in this run or an earlier one. */
   let hasUnfinished = true;
   /** Whether heights that are far ahead are withheld from block sync. */
@@ -121,6 +124,8 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   }
 
   async function search(replayMax: number): Promise<void> {
+    const failed = Promise.withResolvers<void>();
+    searchFailed = failed.promise;
     hasUnfinished = true;
     isWithheld = true;
     headStartTimer = setTimeout(resumeBlockSync, ports.headStartMs);
@@ -148,6 +153,7 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
     running = null;
     resumeBlockSync();
     claims.clear();
+    failed.resolve();
   }
 
   async function discardUnfinished(): Promise<void> {
@@ -179,6 +185,7 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
       blocks.peerDown(peer);
     },
     fetch: blocks.fetch,
+    withoutSnapshot: () => searchFailed,
     async stop() {
       clearTimeout(headStartTimer);
       if (retryTimer !== null) clearTimeout(retryTimer);
