@@ -13,6 +13,7 @@ import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Fault } from '../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
+import type { Examination, ExaminedHome } from './doctor/examination.ts';
 import type { IdempotencyKeys } from './ledger/idempotency.ts';
 import type { Output } from './output/output.ts';
 
@@ -64,6 +65,8 @@ export interface ModuleCli {
   readonly genesis?: Extension<(options: OptionValues, output: Output) => AmendGenesis | null>;
   /** Adds an option to `simulate`, with which `run` replaces the test of an engine. It returns false if stopped early. */
   readonly simulation?: { option(): Option; run(simulation: Simulation): Promise<boolean> };
+  /** Begins its checks for `doctor`. */
+  examine?(home: ExaminedHome): Promise<Examination>;
   /** At most one module has them. */
   readonly idempotency?: IdempotencyKeys;
 }

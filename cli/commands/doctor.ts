@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { FaultError } from '../../ledger/types/errors.ts';
-import type { Credentials } from '../auth/credentials.ts';
+import { lastFault } from '../../node/home/home.ts';
 import { ownNode } from '../auth/own-node.ts';
-import { contextOf } from '../context.ts';
+import { type Context, contextOf } from '../context.ts';
 import { examineAccess } from '../doctor/access.ts';
-import { compareWithNode, examineNode, examinePeers, examineSigner } from '../doctor/connections.ts';
-import { dataVolumePath, examineFiles } from '../doctor/files.ts';
+import { clientFor, compareWithNode, examineNode, examinePeers, examineSigner } from '../doctor/connections.ts';
+import { dataVolumePath, examineFiles, examineLastRun } from '../doctor/files.ts';
 import { type Finding, unknown } from '../doctor/finding.ts';
 import { examineMachine } from '../doctor/machine.ts';
 import { runningPid } from '../network/process.ts';
@@ -26,16 +26,18 @@ export function registerDoctor(program: Command): void {
     .addHelpText(
       'after',
       paragraph(
-        'With --rpc and the address of another node, also compares genesis, successions and clock with that node. ' +
+        'With --rpc and the address of another node, also compares genesis, successions and clock with that node, ' +
+          'and asks it which modules the network needs. ' +
           'Finds damage that would prevent a start; only node verify finds it in old blocks.',
       ),
     )
     .addHelpText('after', '\nExample:\n  quorate doctor --home net/node0')
     .action(async (_options: unknown, command: Command) => {
-      const { home, urls, credentials, output } = contextOf(command);
+      const context = contextOf(command);
+      const { home, urls, output } = context;
       // The settings contain the address of the node itself, so an address given with --rpc is that of another node.
       const others = command.getOptionValueSourceWithGlobals('rpc') === 'cli' ? urls : [];
-      const findings = await examine(home, others, credentials);
+      const findings = await examine(context, others);
       output.answer({ home, findings }, () => table(['', 'check', ''], findings.map(line)));
       const faults = findings.filter(finding => finding.state === 'fault').map(finding => finding.check);
       if (faults.length > 0)
@@ -49,9 +51,13 @@ export function registerDoctor(program: Command): void {
 
 const ABSENT_FROM_GENESIS = ['NOT_IN_GENESIS', 'NO_VALIDATOR_YET'];
 
-async function examine(home: string, others: readonly string[], credentials: Credentials): Promise<Finding[]> {
-  const { config, genesis, keys, findings } = await examineFiles(home);
-  if (config === null) return findings;
+async function examine({ home, credentials, modules }: Context, others: readonly string[]): Promise<Finding[]> {
+  const examined = { home, lastFault: lastFault(home) };
+  const examinations = await Promise.all(modules.flatMap(module => module.examine?.(examined) ?? []));
+  const { config, genesis, keys, findings } = await examineFiles(home, state => {
+    for (const each of examinations) each.readState(state);
+  });
+  if (config === null) return [...findings, ...examineLastRun(home, findings)];
   const access = await examineAccess(home, config);
   const own = access.some(({ state }) => state === 'fault') ? null : await ownNode(home, config, credentials);
   const node = keys && genesis && own ? await examineNode(home, config, keys.nodeKey, own) : [];
@@ -60,8 +66,16 @@ async function examine(home: string, others: readonly string[], credentials: Cre
   // The ledger knows better than the genesis file which keys are new.
   const isLedgerKnown = compared.flat().some(finding => finding.check === 'admission');
   const isClockKnown = others.length > 0 || node.some(finding => finding.check === 'clock');
+  const answering = own && node.some(finding => finding.check === 'health') ? clientFor(own) : null;
+  // What a node of another network needs says nothing about this one.
+  const related = others
+    .filter((_, i) => compared[i]?.every(finding => finding.check !== 'genesis'))
+    .map(url => clientFor({ urls: [url] }));
+  const ofModules = (await Promise.all(examinations.map(each => each.finish(answering, related)))).flat();
   return [
     ...findings.filter(finding => !(isLedgerKnown && ABSENT_FROM_GENESIS.includes(finding.code ?? ''))),
+    ...ofModules,
+    ...examineLastRun(home, [...findings, ...ofModules]),
     ...(await examineMachine(dataVolumePath(home, config), config, runningPid(home))),
     ...access,
     ...node,

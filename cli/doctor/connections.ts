@@ -25,7 +25,7 @@ import { examineStoppedKeys, examineValidators, type Keys } from './validators.t
 
 const ANSWER_TIMEOUT_MS = 3_000;
 
-const clientFor = (node: RpcOptions) =>
+export const clientFor = (node: RpcOptions) =>
   unlessDown(rpcClient({ ...node, timeoutMs: ANSWER_TIMEOUT_MS, consistency: 'local' }));
 
 /** Checks the health of a running node. If the node is stopped, checks whether its ports are free. */

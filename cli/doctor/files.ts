@@ -8,6 +8,7 @@ import { dirname, join, resolve } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
+import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Hash, PublicKey } from '../../ledger/types/ids.ts';
 import { foreignOwnedFiles, hasData } from '../../node/composition/preflight.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
@@ -30,7 +31,7 @@ const WITHOUT_STAKING = warning('genesis', {
 });
 
 /** Returns `config`, `genesis` and `keys`, each null if it is at fault, and the findings. */
-export async function examineFiles(home: string) {
+export async function examineFiles(home: string, readState: (state: StateReader) => void) {
   const findings: Finding[] = [];
   function read<T>(check: string, load: () => T, describe?: (value: T) => string): T | null {
     try {
@@ -80,16 +81,16 @@ export async function examineFiles(home: string) {
   // Some faults only show when all parts are loaded together.
   const loaded = config && genesis && keys && read('settings', () => loadHome(home, process.env));
   if (loaded && genesis.evm?.state) findings.push(examineStateFile(loaded, genesis.evm.state.hash));
-  if (loaded) findings.push(await runCheck('data', () => examineData(loaded)));
-  const last = lastFault(home);
-  if (last && findings.every(finding => finding.code !== last.code))
-    findings.push(
-      warning('last run', {
-        ...last,
-        message: `the node stopped because of an error at ${last.time}: ${last.message}`,
-      }),
-    );
+  if (loaded) findings.push(await runCheck('data', () => examineData(loaded, readState)));
   return { config, genesis, keys, findings };
+}
+
+/** Repeats why the node has stopped, unless another finding has that code. */
+export function examineLastRun(home: string, findings: readonly Finding[]): Finding[] {
+  const last = lastFault(home);
+  if (last === null || findings.some(finding => finding.code === last.code)) return [];
+  const message = `the node stopped because of an error at ${last.time}: ${last.message}`;
+  return [warning('last run', { ...last, message })];
 }
 
 /** A node that has a database starts without the file, but could not start again if it lost that. */
@@ -108,7 +109,7 @@ const FILES_NAMED_MAX = 3;
 /** How long to try whether the data can be opened: reading a large state takes minutes. */
 const DRY_RUN_MS = 10_000;
 
-async function examineData(home: Home): Promise<Finding> {
+async function examineData(home: Home, readState: (state: StateReader) => void): Promise<Finding> {
   const { path, dataDirectory, genesis, nodeKey, validator, votedMarker } = home;
   const { owner, paths } = foreignOwnedFiles(dataDirectory);
   if (paths.length > 0)
@@ -123,7 +124,7 @@ async function examineData(home: Home): Promise<Finding> {
     const known = `of this network, in ${dataDirectory}`;
     if (runningPid(path) !== null) return fine('data', known);
     const { dryRunStart } = await import('../../node/audit/store-verification.ts');
-    const read = await dryRunStart(home, DRY_RUN_MS);
+    const read = await dryRunStart(home, DRY_RUN_MS, readState);
     const unchecked = `it was not checked whether ${dataDirectory} can be opened`;
     if (read === 'no room')
       return warning('data', {

@@ -7,6 +7,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { engines } from '../../consensus/registry.ts';
 import { rulesOf } from '../../ledger/genesis/genesis.ts';
+import type { StateReader } from '../../ledger/state/overlay.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import { type Home, loadHome } from '../home/home.ts';
@@ -65,9 +66,13 @@ const TIME_UP = Symbol();
 /**
  * Runs the start of a node on a temporary copy of its data, for at most `forMs`. Changes nothing, and rejects with the
  * fault with which the start would fail. Resolves with `part` when the time was up first, and with `no room` when the
- * copy cannot be written to the directory for temporary files.
+ * copy cannot be written to the directory for temporary files. `look` gets the final state, if the start gets so far.
  */
-export async function dryRunStart(home: Home, forMs: Millis): Promise<'whole' | 'part' | 'no room'> {
+export async function dryRunStart(
+  home: Home,
+  forMs: Millis,
+  look: (state: StateReader) => void,
+): Promise<'whole' | 'part' | 'no room'> {
   const { genesis, dataDirectory } = home;
   const until = performance.now() + forMs;
   const progress = (): void => {
@@ -82,6 +87,7 @@ export async function dryRunStart(home: Home, forMs: Millis): Promise<'whole' | 
           const loadImported = () => loadImportedState(home.path, genesis);
           const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress, loadImported);
           await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore);
+          look(chain.final.tree);
         },
         progress,
       ),

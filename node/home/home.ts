@@ -145,11 +145,14 @@ const keyBesideSigner = (path: string): FaultError =>
 const faultPath = (home: string): string => join(home, 'node.fault');
 
 export function saveFault(home: string, error: unknown): void {
-  const { code, message, hint } =
+  const { code, message, hint, data }: Fault =
     error instanceof FaultError ? error : { code: 'INTERNAL_ERROR', message: String(error), hint: 'see its log' };
   try {
     clearFault(home);
-    writeFileSync(faultPath(home), `${JSON.stringify({ time: new Date(), code, message, hint })}\n`, { mode: 0o600 });
+    const text = JSON.stringify({ time: new Date(), code, message, hint, data }, (_, value) =>
+      typeof value === 'bigint' ? String(value) : value,
+    );
+    writeFileSync(faultPath(home), `${text}\n`, { mode: 0o600 });
   } catch {
     // Writing fails on a full disk, for example. The process reports the error in any case.
   }

@@ -1,0 +1,122 @@
+/** What `quorate doctor` says about the bundles of a home. */
+import {
+  atFault,
+  type Examination,
+  type ExaminedHome,
+  type Finding,
+  faultOf,
+  fine,
+  quoted,
+  unknown,
+  warning,
+} from '../../../cli/module.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import type { ModuleVersion } from '../../../ledger/module/installed.ts';
+import type { Fault } from '../../../ledger/types/errors.ts';
+import { bundleFile, readInstalled } from '../bundle/folder.ts';
+import { loadBundle } from '../realm/load.ts';
+import { type Need, needsAt, needsIn } from './needs.ts';
+
+const CHECK = 'modules';
+
+/** `ahead`: the network has replaced it, but only after the last block that this node has. */
+type Standing = Need['standing'] | 'ahead';
+
+interface Wanted extends ModuleVersion {
+  readonly standing: Standing;
+}
+
+interface Meaning {
+  readonly judge: typeof atFault;
+  why(from: number): string;
+}
+
+/** The most urgent first. */
+const MEANINGS: Readonly<Record<Standing, Meaning>> = {
+  running: {
+    judge: atFault,
+    why: from => `the network runs it from height ${from} on, and the node cannot do without`,
+  },
+  scheduled: { judge: atFault, why: from => `it is decided, and the node will stop before height ${from}` },
+  ahead: { judge: atFault, why: from => `the node needs it to catch up on the blocks from height ${from} on` },
+  proposed: { judge: warning, why: () => 'it is proposed, and the node will stop if the validators admit it' },
+  earlier: {
+    judge: warning,
+    why: from => `it ran from height ${from} on, so node verify and a sync from block 1 need it`,
+  },
+};
+
+/** Reads the file, as the next start would: a running node has its copy in memory. Null if nothing is wrong. */
+function problemOf(home: string, { name, hash }: ModuleVersion): Fault | null {
+  const hint =
+    `get the bundle from another member, or with quorate module get ${hash} --out ${name}.js --rpc OTHER-NODE; ` +
+    `read it, and run quorate module install ${name}.js --home ${quoted(home)}`;
+  try {
+    const bundle = readInstalled(home, hash);
+    if (bundle === null)
+      return {
+        code: 'MODULE_NOT_INSTALLED',
+        message: `the module ${name} with the hash ${hash} is not installed`,
+        hint,
+      };
+    loadBundle(bundle);
+    return null;
+  } catch (error) {
+    const fault = faultOf(error);
+    const file = `${bundleFile(home, hash)}, of the module ${name},`;
+    if (fault.code === 'MODULE_CHANGED') return { code: fault.code, message: `${file} was changed`, hint };
+    return { code: fault.code, message: `${file} cannot be used (${fault.message})`, hint: fault.hint };
+  }
+}
+
+/** One finding for each bundle with a problem, by its most urgent use. */
+function judge(home: string, wanted: readonly Wanted[]): Finding[] {
+  const order = Object.keys(MEANINGS);
+  const sorted = wanted.toSorted((a, b) => order.indexOf(a.standing) - order.indexOf(b.standing));
+  const bundles = [...Map.groupBy(sorted, ({ hash }) => hash).values()].map(uses => uses[0]!);
+  const findings = bundles.flatMap(version => {
+    const problem = problemOf(home, version);
+    const { judge, why } = MEANINGS[version.standing];
+    return problem === null ? [] : judge(CHECK, { ...problem, message: `${problem.message}: ${why(version.from)}` });
+  });
+  if (findings.length > 0) return findings;
+  const names = [...new Set(bundles.map(({ name }) => name))].sort();
+  return [fine(CHECK, names.length === 0 ? 'none is needed' : `every version is installed: ${names.join(', ')}`)];
+}
+
+/** Adds what other nodes know to what the ledger of the home says. `own` is null if that was not read. */
+function merged(own: readonly Need[] | null, others: readonly Need[]): Wanted[] {
+  if (own === null) return [...others];
+  const isAhead = ({ name, from, standing }: Need): boolean =>
+    standing === 'earlier' && !own.some(each => each.standing === 'running' && each.name === name && each.from >= from);
+  return [...own, ...others.map((need): Wanted => (isAhead(need) ? { ...need, standing: 'ahead' } : need))];
+}
+
+/** The block that admitted it need not be final on the node, as under proof of work. */
+function stoppedFor(fault: Fault | null): Wanted[] {
+  if (fault?.code.startsWith('MODULE_') !== true || fault.data?.from === undefined) return [];
+  return [{ ...(fault.data as unknown as ModuleVersion), standing: 'running' }];
+}
+
+export function examineBundles({ home, lastFault }: ExaminedHome): Examination {
+  let stored: readonly Need[] | null = null;
+  return {
+    readState(state) {
+      stored = needsIn(state, Date.now());
+    },
+    async finish(ownNode, otherNodes) {
+      const unanswered: Finding[] = [];
+      const ask = (rpc: Rpc): Promise<Need[] | null> =>
+        needsAt(rpc).catch(error => {
+          unanswered.push(unknown(CHECK, `a node did not say which are needed: ${faultOf(error).message}`));
+          return null;
+        });
+      const own = ownNode === null ? stored : await ask(ownNode);
+      const others = (await Promise.all(otherNodes.map(ask))).filter(needs => needs !== null);
+      const wanted = [...merged(own, others.flat()), ...stoppedFor(lastFault)];
+      if (own !== null || others.length > 0 || wanted.length > 0) return [...judge(home, wanted), ...unanswered];
+      if (unanswered.length > 0) return unanswered;
+      return [unknown(CHECK, 'not checked, as no ledger was read: give the address of another node with --rpc')];
+    },
+  };
+}
