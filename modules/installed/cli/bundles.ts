@@ -6,6 +6,7 @@ import {
   checkDirectoryOwner,
   contextOf,
   installFile,
+  nodesAt,
   paragraph,
   parseHash,
   readText,
@@ -80,9 +81,10 @@ async function hashNamed(rpc: Rpc, wanted: string): Promise<string> {
 }
 
 async function get(wanted: string, { out }: { readonly out: string }, command: Command): Promise<void> {
-  const { rpc, output } = contextOf(command);
+  const { rpc, urls, output } = contextOf(command);
   const hash = await hashNamed(rpc, wanted);
-  const { bundle } = unwrap(await rpc.call('module_getBundle', { hash }));
+  // No node is current while a quorum has stopped for the lack of it, and the hash vouches for the answer.
+  const { bundle } = unwrap(await nodesAt(urls, 'local').rpc.call('module_getBundle', { hash }));
   if (hashOf(bundle) !== hash)
     throw otherHash('what the node has sent', hashOf(bundle), hash, 'ask another node with --rpc');
   writeOutputFile(out, bundle);
