@@ -79,7 +79,7 @@ export function registerBench(program: Command): void {
     .option('--value-bytes <n>', 'for state-cache, length to which values are padded', integer(0, 4_096))
     .option('--clients <n>', 'number of clients that submit at the same time', integer(1, 400))
     .option('--blocks <n>', 'number of blocks, for wide-area and benchmarks of the state', integer(1, 1_000_000))
-    .option('--rounds <n>', 'for rpc, number of measurements whose median is reported', integer(1, 100))
+    .option('--rounds <n>', 'number of measurements; rpc reports their median', integer(1, 100))
     .option('--delay-ms <n>', 'time that data takes from one node to another', integer(0, 250))
     .option('--megabits <n>', 'what a node can send to the others in a second; 0 is unlimited', integer(0, 1_000))
     .option('--sync-ms <n>', 'how much longer a durable write takes on a slow disk', integer(1, 1_000))

@@ -1,8 +1,8 @@
 /** Signs puts of new keys, the usual load for key-value stores, to compare with the same load on etcd. */
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
-import { encodeTransaction } from '../../ledger/types/transaction.ts';
-import { put } from '../../modules/kv/rules/put.ts';
+import { encodeTransaction, type Operation } from '../../ledger/types/transaction.ts';
+import { type Put, put } from '../../modules/kv/rules/put.ts';
 import type { Sender } from '../support/funded-network.ts';
 import { VALID_MS } from './load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';
@@ -25,12 +25,13 @@ export function packPuts(
   chainId: ChainId,
   senders: readonly Sender[],
   { count, valueBytes, prefix }: PutsPlan,
+  operationFor = (payload: Put): Operation => operationOf(put, payload),
 ): PackedTransactions {
   const validUntil = Date.now() + VALID_MS;
   const value = Buffer.alloc(valueBytes, 'v');
   return pack(count, i => {
     const { key, address: sender } = senders[i % senders.length]!;
-    const operations = [operationOf(put, { key: keyOf(prefix, i), value, ttlMs: null, condition: null })];
+    const operations = [operationFor({ key: keyOf(prefix, i), value, ttlMs: null, condition: null })];
     return encodeTransaction(
       signTransaction(createTransactionBody({ chainId, sender, validUntil, operations }), [key]),
     );

@@ -54,6 +54,11 @@ export const benches: Readonly<Record<string, Bench>> = {
     run: async ({ transactions, validators }, progress) =>
       (await import('./contracts.ts')).benchContracts({ transactions, validators, senders: 1_000 }, progress),
   }),
+  module: bench({
+    about: 'puts of an installed copy of kv committed on all validators per second, beside those of kv itself',
+    defaults: { transactions: 10_000, validators: VALIDATORS, rounds: 3 },
+    run: async (sizes, progress) => (await import('./module.ts')).benchModule(sizes, progress),
+  }),
   past: bench({
     about: 'time of a call of a contract many blocks back, beside one in the newest block',
     defaults: { blocks: 100_000 },
