@@ -8,6 +8,9 @@
 # The volume also holds the wallets, for commands such as
 #   docker compose -f docker/compose.yaml exec node0 quorate wallet balance treasury --home /var/lib/quorate/net
 #
+# Install a module (modules/installed/README.md) in each node, whether it runs or has stopped. The volume keeps it:
+#   docker compose -f docker/compose.yaml run --rm -T --entrypoint sh node0 -c 'cat > /tmp/m.js && quorate module install /tmp/m.js' < counter.js
+#
 # There is no restart policy on purpose. If a node stops by itself, somebody usually has to find out why first (docs/recovery.md), and
 # Docker cannot tell that from a crash. The second command above starts the node again. If a quorum was missing, the other nodes are still
 # unhealthy, and the command fails although it starts the node: then leave out --wait.

@@ -9,13 +9,16 @@
 # It is unhealthy while /health/ready returns 503, as until enough of the other nodes are running. `docker inspect`
 # shows the reason. Do not use anything that restarts unhealthy containers.
 #
+# Install a module (modules/installed/README.md), whether the node runs or has stopped. The volume keeps it:
+#   docker compose -f docker/node.yaml run --rm -T --entrypoint sh node -c 'cat > /tmp/m.js && quorate module install /tmp/m.js' < counter.js
+#
 # - The node runs as user 1000. A directory that is mounted instead of the volume must belong to that user, or to the
 #   one of --user.
 # - keys/ can be mounted as a secret, whose files belong to root and are readable by a group of the node's user (0440).
 #   First read "A validator that decides alone" in docs/recovery.md.
 # - All callers through a published port, or through a proxy in another container, have one address for the node. They
 #   share rpc.callsPerSecond and half of rpc.connectionsMax: raise both.
-# - Nothing starts the container after a reboot: let the machine run the last command above. To upgrade the node,
+# - Nothing starts the container after a reboot: let the machine run `up --detach` as above. To upgrade the node,
 #   build the new version, change the tag of the image below, and run that command.
 name: quorate-node
 

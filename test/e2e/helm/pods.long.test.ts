@@ -269,6 +269,23 @@ it('stops a node that is not ready, verifies it, and starts it again', async () 
   expect(await north.record('second')).toContain('north/first');
 });
 
+it('installs a module in a node that runs, and in one that has stopped for the lack of it', async () => {
+  const pack = (name: string) => north.run(`quorate module new ${name}; quorate module pack ${name} --out counter.js`);
+  await pack('counter');
+  expect(await north.follow('Installing a module')).toContain('installed the module counter');
+  await north.run('quorate validators propose module counter.js --wallet north');
+
+  await pack('tally');
+  await north.run('quorate validators propose module counter.js --wallet north --anyway --timeout 10s || true');
+  await north.kubelet.untilLogged('quorate', 'node', 'error: MODULE_NOT_INSTALLED: ');
+  await north.follow('Installing a module', 1);
+  await north.startStopped();
+  await north.follow('Installing a module', 2);
+  await north.start();
+  for (const name of ['counter', 'tally'])
+    await north.run(`quorate module send ${name}.add '{"amount": "2"}' --wallet north`);
+});
+
 it('restores the keys of a node and its signer in new volumes, but not its tokens', async () => {
   await north.follow('Backing up the keys');
   await north.follow('Backing up the keys', 1);
