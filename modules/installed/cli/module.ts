@@ -12,6 +12,7 @@ export const installedCli: ModuleCli = {
       load: async () => (await import('./propose.ts')).registerProposeModule,
     },
   ],
+  examine: async home => (await import('./doctor.ts')).examineBundles(home),
   hints: {
     NO_SUCH_OPERATION: SEE_MODULE,
     BAD_PAYLOAD: `correct that field: ${SEE_MODULE}`,
