@@ -17,9 +17,9 @@ export interface Voters {
   /** The transactions that they have sent. */
   readonly sent: readonly TransactionId[];
   /**
-   * Proposes, and votes until that is decided. Calls `deciding` as it sends the last vote. Returns the vote's height.
+   * Proposes, and votes until that is decided. Awaits `deciding` before it sends the last vote. Returns the vote's height.
    */
-  decide(rpc: Rpc, proposing: Operation, deciding?: () => void): Promise<number>;
+  decide(rpc: Rpc, proposing: Operation, deciding?: () => unknown): Promise<number>;
 }
 
 /** For members whose validators have a power of 1. */
@@ -44,7 +44,7 @@ export function createVoters(members: number): Voters {
       const proposal = last.transaction;
       const needed = Number(last.events.find(({ kind }) => kind === 'validators.voted')!.attributes.needed);
       for (let voter = 1; voter < needed; voter++) {
-        if (voter === needed - 1) deciding();
+        if (voter === needed - 1) await deciding();
         last = await send(rpc, voter, operationOf(vote, { proposal }));
       }
       return last.height;
