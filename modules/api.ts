@@ -5,7 +5,6 @@ import { coordinationApi } from './coordination/api.ts';
 import { dealsApi } from './deals/api.ts';
 import { evmApi } from './evm/api/index.ts';
 import { installedApi } from './installed/api/index.ts';
-import { installedKinds } from './installed/api-kinds.ts';
 import { kvApi } from './kv/api/index.ts';
 import { membersApi } from './members/api.ts';
 import { sourcesApi } from './sources/api/index.ts';
@@ -28,5 +27,5 @@ export const MODULE_APIS: readonly ModuleApi[] = [
   collectionsApi,
   coordinationApi,
   commitApi,
-  { ...installedApi, kindsOf: installedKinds },
+  installedApi,
 ];

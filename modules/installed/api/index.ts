@@ -2,6 +2,7 @@ import { ledgerModule } from '../../../ledger/module/module.ts';
 import type { ModuleApi } from '../../../node/module.ts';
 import { BUNDLE_FOLDER, hostIn } from '../bundle/folder.ts';
 import { type Installations, startInstallations } from './installations.ts';
+import { installedKinds } from './kinds.ts';
 import { queryMethod } from './query.ts';
 import { versionMethods } from './versions.ts';
 
@@ -12,6 +13,7 @@ export const installedApi: ModuleApi = {
   rulesIn: home =>
     ledgerModule({ name, uses: [], operations: [], state: {}, events: {}, refusals: {}, host: hostIn(home) }),
   codeFolder: BUNDLE_FOLDER,
+  kindsOf: installedKinds,
   start: startInstallations,
   methods({ chain, state, node, services }) {
     const ports = { chain, state, node, installations: () => services.get(name) as Installations };

@@ -170,7 +170,7 @@ describe('the realm', () => {
 
   it('has each function that the published contract has for rules', () => {
     const forClients = Object.keys(published).filter(name => !(name in CONTRACT_EXPORTS));
-    expect(forClients.sort()).toEqual(['runQuery']);
+    expect(forClients.sort()).toEqual(['entryKey', 'runQuery', 'verifyEntry']);
     expect(Object.keys(CONTRACT_EXPORTS).filter(name => !(name in published))).toEqual([]);
   });
 });

@@ -1,7 +1,7 @@
 /** Tells subscriptions which kinds an installed module has, has had, or is scheduled to have. */
-import { moduleVersions, scheduledModules } from '../../ledger/system/validators/module-change.ts';
-import type { ModuleApi } from '../../node/module.ts';
-import type { Installations } from './api/installations.ts';
+import { moduleVersions, scheduledModules } from '../../../ledger/system/validators/module-change.ts';
+import type { ModuleApi } from '../../../node/module.ts';
+import type { Installations } from './installations.ts';
 
 export const installedKinds: NonNullable<ModuleApi['kindsOf']> = ({ state, services }, module, what) => {
   const view = state.newest();
