@@ -9,7 +9,7 @@ import { hasReserveLeft, mayUseReserve } from './budget/reserve.ts';
 import { DailyUse, nextDayAt } from './budget/use.ts';
 import { configAfter, type Voted } from './chain-config.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
-import { installedPayload, type ModuleHost, moduleNameOf } from './module/installed.ts';
+import { binaryPayload, type ModuleHost, moduleNameOf } from './module/installed.ts';
 import type { LedgerModule } from './module/module.ts';
 import type { ChainConfig, Envelope, Limits, OperationDefinition, Sender } from './module/operation.ts';
 import { countOfflineIds, hasOfflineId } from './offline-transactions.ts';
@@ -148,7 +148,7 @@ function installedOperation({ host }: Rules, { modules }: Voted, kind: string): 
   if (version === undefined) return undefined;
   return {
     kind,
-    schema: installedPayload,
+    schema: binaryPayload,
     apply: (context, payload) => host(version).apply(context, kind, payload as JsonObject),
   };
 }

@@ -3,7 +3,7 @@
 import { type Codec, mapped, struct, text, uint } from '../types/codec.ts';
 import { FaultError } from '../types/errors.ts';
 import { type Hash, type Height, hash, height } from '../types/ids.ts';
-import { isJsonObject, type JsonObject, type JsonValue, jsonValue } from '../types/json-value.ts';
+import { isJsonObject, type JsonObject, type JsonValue, jsonValue, plainJson } from '../types/json-value.ts';
 import type { Context, Outcome } from './operation.ts';
 
 /** The built-in modules, and what else names state or scopes. Part of the rules: a new name needs a new version. */
@@ -33,13 +33,16 @@ export interface ModuleVersion {
 
 export const moduleVersionFields = { name: moduleName, hash, from: height };
 
-/** The payload of each operation of such a module. Displays put its fields beside the operation's `kind`. */
-export const installedPayload: Codec<JsonObject> = mapped(
-  jsonValue,
-  (value, reader) =>
-    isJsonObject(value) && !Object.hasOwn(value, 'kind') ? value : reader.fail('no object, or one with a field "kind"'),
-  value => value,
-);
+/** Displays put its fields beside the operation's `kind`. */
+const payloadOf = (json: Codec<JsonValue>): Codec<JsonObject> =>
+  mapped(
+    json,
+    (value, reader) =>
+      isJsonObject(value) && !Object.hasOwn(value, 'kind')
+        ? value
+        : reader.fail('no object, or one with a field "kind"'),
+    value => value,
+  );
 
 export interface StoredValue {
   /** How many migrations its entry had when it was written. */
@@ -47,8 +50,16 @@ export interface StoredValue {
   readonly value: JsonValue;
 }
 
-/** Each value below the name of such a module. */
-export const storedValue: Codec<StoredValue> = struct<StoredValue>({ migrations: uint(), value: jsonValue });
+const storedOf = (json: Codec<JsonValue>): Codec<StoredValue> =>
+  struct<StoredValue>({ migrations: uint(), value: json });
+
+/** The payload of each operation of such a module, and each value below its name, as the API shows them. */
+export const installedPayload: Codec<JsonObject> = payloadOf(plainJson);
+export const storedValue: Codec<StoredValue> = storedOf(plainJson);
+
+/** The same for rules, which need no base64. */
+export const binaryPayload: Codec<JsonObject> = payloadOf(jsonValue);
+export const binaryStoredValue: Codec<StoredValue> = storedOf(jsonValue);
 
 export interface InstalledModule {
   apply(context: Context, kind: string, payload: JsonObject): Outcome;

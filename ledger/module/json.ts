@@ -3,10 +3,11 @@
  * their state this way, so which JSON is accepted, and what it stands for, is part of the rules.
  */
 import { parsePublicKey, publicKeyText } from '../crypto/keys.ts';
+import { isTokenId } from '../system/tokens/token.ts';
 import { isAddress } from '../types/address.ts';
 import { InvariantError } from '../types/assert.ts';
 import { type Bytes, utf8 } from '../types/bytes.ts';
-import type { Millis, PublicKey } from '../types/ids.ts';
+import { isMemberId, type Millis, type PublicKey } from '../types/ids.ts';
 import { isJsonObject, type JsonValue } from '../types/json-value.ts';
 import { mapLeaves, type Shape } from '../types/shape.ts';
 import { didYouMean } from '../types/support/edit-distance.ts';
@@ -27,29 +28,39 @@ export function fromBase64(text: string): Bytes | null {
   }
 }
 
-export function leafToJson(value: unknown, { type, meaning }: Shape): unknown {
+/** Like {@link leafToJson}, but leaves bytes as they are, which is shorter and faster. */
+export function leafToBinary(value: unknown, { type, meaning }: Shape): unknown {
   if (meaning === 'time' && Number.isInteger(value)) return formatTime(value as Millis);
   if (type === 'publicKey') return publicKeyText(value as PublicKey);
-  if (typeof value === 'bigint') return value.toString();
-  return value instanceof Uint8Array ? value.toBase64() : value;
+  return typeof value === 'bigint' ? value.toString() : value;
 }
 
-/** It does not check the value. */
+export const leafToJson = (value: unknown, shape: Shape): unknown =>
+  value instanceof Uint8Array ? value.toBase64() : leafToBinary(value, shape);
+
+/** These do not check the value. The second is for what is encoded next. */
 export const toJson = (shape: Shape, value: unknown): JsonValue => mapLeaves(shape, value, leafToJson) as JsonValue;
+export const toBinaryJson = (shape: Shape, value: unknown): JsonValue =>
+  mapLeaves(shape, value, leafToBinary) as JsonValue;
 
 /** JSON does not have a shape. */
 export class Mismatch extends Error {
-  /** The place, as a JSON pointer. */
-  readonly pointer: string;
+  /** The place, as a JSON pointer. It grows on the way out, so that valid JSON pays nothing for it. */
+  pointer = '';
   /** Continues a sentence that begins with the place. */
   readonly problem: string;
   readonly hint: string | undefined;
 
-  constructor(pointer: string, problem: string, hint?: string) {
-    super(`${pointer || 'the value'} ${problem}`);
-    this.pointer = pointer;
+  constructor(problem: string, hint?: string) {
+    super(`the value ${problem}`);
     this.problem = problem;
     this.hint = hint;
+  }
+
+  below(key: unknown): this {
+    this.pointer = pointerTo('', key) + this.pointer;
+    this.message = `${this.pointer} ${this.problem}`;
+    return this;
   }
 }
 
@@ -59,129 +70,143 @@ const NAME_LENGTH_MAX = 100;
 export const pointerTo = (parent: string, key: unknown): string =>
   `${parent}/${String(key).slice(0, NAME_LENGTH_MAX).replaceAll('~', '~0').replaceAll('/', '~1')}`;
 
-export function mustBe(pointer: string, form: string, hint?: string): never {
-  throw new Mismatch(pointer, `must be ${form}`, hint);
+export function mustBe(form: string, hint?: string): never {
+  throw new Mismatch(`must be ${form}`, hint);
 }
 
-/** Is called with each value that contains no others, and may throw a {@link Mismatch}. */
-export type LeafCheck = (shape: Shape, value: unknown, pointer: string, json: unknown) => void;
+/** Makes the parts of what {@link fromJson} returns. */
+export interface Builder {
+  record(): Record<string, unknown>;
+  list(items: unknown[]): unknown;
+  none(): null;
+  /** For a value that contains no others. It calls {@link leafOf}, and may throw a {@link Mismatch} of its own. */
+  leaf(shape: Shape, json: unknown): unknown;
+}
+
+export const PLAIN: Builder = { record: () => ({}), list: items => items, none: () => null, leaf: leafOf };
 
 type ShapeOf<T extends Shape['type']> = Shape & { readonly type: T };
 
 const anyOf = (values: readonly unknown[]): string => `one of ${values.join(', ')}`;
 
-function structOf({ fields }: ShapeOf<'struct'>, json: unknown, pointer: string, check?: LeafCheck): object {
-  if (!isJsonObject(json)) return mustBe(pointer, 'an object');
-  const names = Object.keys(fields);
-  for (const name of Object.keys(json)) {
-    if (Object.hasOwn(fields, name)) continue;
-    const hint = didYouMean(name.slice(0, 64), names, `the fields are: ${names.join(', ') || 'none'}`);
-    throw new Mismatch(pointerTo(pointer, name), 'is no known field', hint);
+function partOf(shape: Shape, json: unknown, key: string | number, builder: Builder): unknown {
+  try {
+    return fromJson(shape, json, builder);
+  } catch (error) {
+    throw error instanceof Mismatch ? error.below(key) : error;
   }
-  const value: Record<string, unknown> = {};
-  for (const name of names) value[name] = fromJson(fields[name]!, json[name], `${pointer}/${name}`, check);
+}
+
+/** `type` is that of a variant, which the object has besides the fields. */
+function structOf(shape: Shape, json: unknown, builder: Builder, type?: string): object {
+  const { fields } = shape as ShapeOf<'struct'>;
+  if (!isJsonObject(json)) return mustBe('an object');
+  for (const name in json) {
+    if (Object.hasOwn(fields, name) || (type !== undefined && name === 'type')) continue;
+    const names = Object.keys(fields);
+    const hint = didYouMean(name.slice(0, 64), names, `the fields are: ${names.join(', ') || 'none'}`);
+    throw new Mismatch('is no known field', hint).below(name);
+  }
+  const value = builder.record();
+  if (type !== undefined) value.type = type;
+  for (const name in fields) value[name] = partOf(fields[name]!, json[name], name, builder);
   return value;
 }
 
-function variantOf({ variants }: ShapeOf<'union'>, json: unknown, pointer: string, check?: LeafCheck): object {
-  if (!isJsonObject(json)) return mustBe(pointer, 'an object');
-  const { type, ...fields } = json;
+function variantOf({ variants }: ShapeOf<'union'>, json: unknown, builder: Builder): object {
+  if (!isJsonObject(json)) return mustBe('an object');
+  const { type } = json;
   if (typeof type !== 'string' || !Object.hasOwn(variants, type))
-    mustBe(`${pointer}/type`, anyOf(Object.keys(variants)));
-  return { type, ...(fromJson(variants[type]!.shape, fields, pointer, check) as object) };
+    throw new Mismatch(`must be ${anyOf(Object.keys(variants))}`).below('type');
+  return structOf(variants[type]!.shape, json, builder, type);
 }
 
 /** The items of a set may come in any order. */
-function listOf(shape: ShapeOf<'list' | 'set'>, json: unknown, pointer: string, check?: LeafCheck): unknown[] {
-  const { item, max, compare } = shape;
-  if (!Array.isArray(json) || json.length > max) return mustBe(pointer, `a list of at most ${max} items`);
-  const items = json.map((each, i) => fromJson(item, each, `${pointer}/${i}`, check) as never);
-  if (compare === undefined) return items;
+function listOf({ item, max, compare }: ShapeOf<'list' | 'set'>, json: unknown, builder: Builder): unknown {
+  if (!Array.isArray(json) || json.length > max) return mustBe(`a list of at most ${max} items`);
+  const items: never[] = [];
+  for (let i = 0, { length } = json; i < length; i++) items.push(partOf(item, json[i], i, builder) as never);
+  if (compare === undefined) return builder.list(items);
   const order = items.map((_, i) => i).sort((a, b) => compare(items[a]!, items[b]!));
   const repeated = order.find((at, i) => i > 0 && compare(items[order[i - 1]!]!, items[at]!) === 0);
-  if (repeated !== undefined) throw new Mismatch(`${pointer}/${repeated}`, 'repeats an earlier item', 'give each once');
-  return order.map(at => items[at]);
+  if (repeated !== undefined) throw new Mismatch('repeats an earlier item', 'give each once').below(repeated);
+  return builder.list(order.map(at => items[at]));
 }
 
-function bytesOf(text: string | null, pointer: string, min: number, max: number): Bytes {
-  const bytes = text === null ? null : fromBase64(text);
-  if (bytes !== null && bytes.length >= min && bytes.length <= max) return bytes;
-  return mustBe(pointer, `${min === max ? '' : 'at most '}${max} bytes in base64, with padding`);
+function bytesOf(json: unknown, min: number, max: number): Bytes {
+  const bytes = typeof json === 'string' ? fromBase64(json) : json;
+  if (bytes instanceof Uint8Array && bytes.length >= min && bytes.length <= max) return bytes;
+  return mustBe(`${min === max ? '' : 'at most '}${max} bytes in base64, with padding`);
 }
 
-function hexOf(text: string | null, pointer: string, prefix: string, bytes: number): string {
+function hexOf(text: string | null, prefix: string, bytes: number): string {
   const digits = text?.startsWith(prefix) ? text.slice(prefix.length) : '';
   const isValid = digits.length === 2 * bytes && /^[\da-fA-F]*$/.test(digits);
-  return isValid ? text!.toLowerCase() : mustBe(pointer, `${prefix && '0x and '}${2 * bytes} hex digits`);
+  return isValid ? text!.toLowerCase() : mustBe(`${prefix && '0x and '}${2 * bytes} hex digits`);
 }
 
-function bigUintOf(text: string | null, pointer: string, bits: number): bigint {
+function bigUintOf(text: string | null, bits: number): bigint {
   const value = /^(0|[1-9]\d{0,700})$/.test(text ?? '') ? BigInt(text!) : null;
   if (value !== null && value >> BigInt(bits) === 0n) return value;
   const hint = 'write base units in quotes, such as "1250" for 12.50 of a token with two decimals';
-  return mustBe(pointer, `a decimal string of a whole number below 2^${bits}`, hint);
+  return mustBe(`a decimal string of a whole number below 2^${bits}`, hint);
 }
 
 /** UTF-8 has at most three bytes for a code unit, so most texts need not be encoded. */
 const fitsInto = (text: string, bytes: number): boolean => 3 * text.length <= bytes || utf8(text).length <= bytes;
 
-function leafOf(shape: Shape, json: unknown, pointer: string): unknown {
+export function leafOf(shape: Shape, json: unknown): unknown {
   const text = typeof json === 'string' ? json : null;
-  if (shape.meaning === 'time')
-    return parseRfc3339(text ?? '') ?? mustBe(pointer, 'a time such as 2026-01-02T03:04:05Z');
+  if (shape.meaning === 'time') return parseRfc3339(text ?? '') ?? mustBe('a time such as 2026-01-02T03:04:05Z');
+  if (shape.meaning === 'member' && text !== null && !isMemberId(text)) mustBe('the id of a member, such as org0');
+  if (shape.meaning === 'token' && text !== null && !isTokenId(text)) mustBe('the symbol of a token, such as QRT');
+  if (shape.isPositive && json === '0') mustBe('above zero');
   switch (shape.type) {
     case 'bool':
-      return typeof json === 'boolean' ? json : mustBe(pointer, 'true or false');
+      return typeof json === 'boolean' ? json : mustBe('true or false');
     case 'address':
-      return isAddress(text ?? '')
-        ? text
-        : mustBe(pointer, 'an address with a right checksum', 'copy all of it, from qr1 on');
+      return isAddress(text ?? '') ? text : mustBe('an address with a right checksum', 'copy all of it, from qr1 on');
     case 'publicKey':
-      return parsePublicKey(text ?? '') ?? mustBe(pointer, 'a key with its type, such as ed25519: and 64 hex digits');
+      return parsePublicKey(text ?? '') ?? mustBe('a key with its type, such as ed25519: and 64 hex digits');
     case 'uint': {
       const fits = typeof json === 'number' && Number.isInteger(json) && json >= 0 && json <= shape.max;
-      return fits ? Math.abs(json) : mustBe(pointer, `an integer from 0 to ${shape.max}`);
+      return fits ? Math.abs(json) : mustBe(`an integer from 0 to ${shape.max}`);
     }
     case 'bigUint':
-      return bigUintOf(text, pointer, 8 * shape.bytesMax);
+      return bigUintOf(text, 8 * shape.bytesMax);
     case 'bytes':
-      return bytesOf(text, pointer, 0, shape.bytesMax);
+      return bytesOf(json, 0, shape.bytesMax);
     case 'fixed':
-      return shape.isPrefixedHex
-        ? hexOf(text, pointer, '0x', shape.length)
-        : bytesOf(text, pointer, shape.length, shape.length);
+      return shape.isPrefixedHex ? hexOf(text, '0x', shape.length) : bytesOf(json, shape.length, shape.length);
     case 'hex':
-      return hexOf(text, pointer, '', shape.length);
+      return hexOf(text, '', shape.length);
     case 'text':
       return text !== null && fitsInto(text, shape.bytesMax)
         ? text
-        : mustBe(pointer, `a text of at most ${shape.bytesMax} bytes`);
+        : mustBe(`a text of at most ${shape.bytesMax} bytes`);
     case 'oneOf':
-      return shape.values.includes(json) ? json : mustBe(pointer, anyOf(shape.values));
+      return shape.values.includes(json) ? json : mustBe(anyOf(shape.values));
     default:
-      throw new InvariantError(`the codec at ${pointer} has no shape`);
+      throw new InvariantError('a codec has no shape');
   }
 }
 
-/** The inverse of {@link toJson}. Throws a {@link Mismatch}. `pointer` is the place of `json` in what contains it. */
-export function fromJson(shape: Shape, json: unknown, pointer = '', check?: LeafCheck): unknown {
+/** The inverse of {@link toJson} and {@link toBinaryJson}. Throws a {@link Mismatch}. */
+export function fromJson(shape: Shape, json: unknown, builder: Builder = PLAIN): unknown {
   if (shape.type === 'option')
-    return json === undefined || json === null ? null : fromJson(shape.item, json, pointer, check);
-  if (json === undefined) throw new Mismatch(pointer, 'is missing');
+    return json === undefined || json === null ? builder.none() : fromJson(shape.item, json, builder);
+  if (json === undefined) throw new Mismatch('is missing');
   switch (shape.type) {
     case 'list':
     case 'set':
-      return listOf(shape, json, pointer, check);
+      return listOf(shape, json, builder);
     case 'struct':
-      return structOf(shape, json, pointer, check);
+      return structOf(shape, json, builder);
     case 'union':
-      return variantOf(shape, json, pointer, check);
+      return variantOf(shape, json, builder);
     case 'flags':
-      return fromJson({ type: 'list', item: { ...shape, type: 'oneOf' }, max: shape.values.length }, json, pointer);
-    default: {
-      const value = leafOf(shape, json, pointer);
-      check?.(shape, value, pointer, json);
-      return value;
-    }
+      return fromJson({ type: 'list', item: { ...shape, type: 'oneOf' }, max: shape.values.length }, json);
+    default:
+      return builder.leaf(shape, json);
   }
 }

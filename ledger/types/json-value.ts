@@ -3,12 +3,13 @@
  * itself, so anybody can read a transaction or a proof without that module, and under any later version of it.
  */
 import { assert } from './assert.ts';
-import { type Codec, text, uint, uninternedText } from './codec.ts';
+import type { Bytes } from './bytes.ts';
+import { bytes, type Codec, text, uint, uninternedText } from './codec.ts';
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
-/** Its numbers are integers from 0 to 2^53 - 1. The fields of an object have an order. */
-export type JsonValue = null | boolean | number | string | readonly JsonValue[] | JsonObject;
+/** Its numbers are integers from 0 to 2^53 - 1. The fields of an object have an order. Bytes stand for their base64. */
+export type JsonValue = null | boolean | number | string | Bytes | readonly JsonValue[] | JsonObject;
 export type JsonObject = { readonly [name: string]: JsonValue };
 
 /** Lists and objects inside each other. It bounds the stack of whatever walks a value. */
@@ -24,6 +25,7 @@ export const isFieldName = (name: string): boolean => /^[a-z][A-Za-z0-9]{0,63}$/
 
 const fieldName = text(64, isFieldName, 'the name of a field, such as dueDate');
 const anyText = uninternedText(JSON_BYTES_MAX, () => true, '');
+const anyBytes = bytes(JSON_BYTES_MAX);
 const integer = uint();
 
 const NULL = 0;
@@ -33,6 +35,7 @@ const NUMBER = 3;
 const TEXT = 4;
 const LIST = 5;
 const OBJECT = 6;
+const BYTES = 7;
 
 function write(writer: Writer, value: JsonValue, depth: number): void {
   if (value === null) writer.u8(NULL);
@@ -43,6 +46,9 @@ function write(writer: Writer, value: JsonValue, depth: number): void {
   } else if (typeof value === 'string') {
     writer.u8(TEXT);
     anyText.write(writer, value);
+  } else if (value instanceof Uint8Array) {
+    writer.u8(BYTES);
+    anyBytes.write(writer, value);
   } else writeNested(writer, value, depth + 1);
 }
 
@@ -64,22 +70,23 @@ function writeNested(writer: Writer, value: readonly JsonValue[] | JsonObject, d
   }
 }
 
-function read(reader: Reader, depth: number): JsonValue {
+function read(reader: Reader, depth: number, keepsBytes: boolean): JsonValue {
   const tag = reader.u8();
   if (tag === NULL) return null;
   if (tag === FALSE || tag === TRUE) return tag === TRUE;
   if (tag === NUMBER) return integer.read(reader);
   if (tag === TEXT) return anyText.read(reader);
+  if (tag === BYTES) return keepsBytes ? anyBytes.read(reader) : anyBytes.read(reader).toBase64();
   if (tag !== LIST && tag !== OBJECT) reader.fail('unknown type of value');
   if (depth === NESTING_MAX) reader.fail('nested too deeply');
   const count = reader.varint();
   if (count > reader.remaining) reader.fail('unexpected end');
-  if (tag === LIST) return Array.from({ length: count }, () => read(reader, depth + 1));
+  if (tag === LIST) return Array.from({ length: count }, () => read(reader, depth + 1, keepsBytes));
   const object: Record<string, JsonValue> = {};
   for (let i = 0; i < count; i++) {
     const name = fieldName.read(reader);
     if (Object.hasOwn(object, name)) reader.fail('a field stands twice');
-    object[name] = read(reader, depth + 1);
+    object[name] = read(reader, depth + 1, keepsBytes);
   }
   return object;
 }
@@ -90,8 +97,11 @@ export const jsonValue: Codec<JsonValue> = {
     write(writer, value, 0);
     assert(writer.offset - start <= JSON_BYTES_MAX, 'a value of more than 512 KiB');
   },
-  read: reader => read(reader, 0),
+  read: reader => read(reader, 0, true),
 };
 
+/** Reads bytes as their base64. For whoever shows a value or passes it on as JSON, and never encodes it again. */
+export const plainJson: Codec<JsonValue> = { ...jsonValue, read: reader => read(reader, 0, false) };
+
 export const isJsonObject = (json: unknown): json is JsonObject =>
-  typeof json === 'object' && json !== null && !Array.isArray(json);
+  typeof json === 'object' && json !== null && !Array.isArray(json) && !ArrayBuffer.isView(json);

@@ -38,7 +38,7 @@ export interface Variant {
   readonly shape: Shape;
 }
 
-export type Shape = Encoding & { readonly meaning?: Meaning };
+export type Shape = Encoding & { readonly meaning?: Meaning; readonly isPositive?: true };
 
 const CUSTOM: Shape = { type: 'custom' };
 

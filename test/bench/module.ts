@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { pause } from '../../client/rpc/timer.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { installedPayload } from '../../ledger/module/installed.ts';
-import { toJson } from '../../ledger/module/json.ts';
+import { toBinaryJson } from '../../ledger/module/json.ts';
 import { proposeModule } from '../../ledger/system/validators/propose-module.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
@@ -38,7 +38,7 @@ const OPERATIONS: Readonly<Record<Kind, (payload: Put) => Operation>> = {
   builtIn: payload => operationOf(put, payload),
   installed: payload => ({
     kind: `${NAME}.put`,
-    payload: encode(installedPayload, toJson(shapeOf(put.schema), payload) as JsonObject),
+    payload: encode(installedPayload, toBinaryJson(shapeOf(put.schema), payload) as JsonObject),
   }),
 };
 

@@ -1,27 +1,38 @@
 /** Encodes the JSON of a payload by the shape of its codec. It is the inverse of the API's `presentValue`. */
 import { installedPayload } from '../../../ledger/module/installed.ts';
-import { fromJson, type LeafCheck, Mismatch, mustBe, pointerTo, toJson } from '../../../ledger/module/json.ts';
-import { isTokenId } from '../../../ledger/system/tokens/token.ts';
+import {
+  type Builder,
+  fromJson,
+  leafOf,
+  Mismatch,
+  mustBe,
+  PLAIN,
+  pointerTo,
+  toBinaryJson,
+} from '../../../ledger/module/json.ts';
 import { InvariantError } from '../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Codec, decode, encode } from '../../../ledger/types/codec.ts';
-import { isMemberId } from '../../../ledger/types/ids.ts';
 import type { JsonObject } from '../../../ledger/types/json-value.ts';
 import { type Shape, shapeOf } from '../../../ledger/types/shape.ts';
 import { hasRightChecksum } from '../../../modules/evm/cli/abi.ts';
 import { invalidAt } from '../server/problem.ts';
 
-const checkChecksum: LeafCheck = (shape, _value, pointer, json) => {
+function checkedLeaf(shape: Shape, json: unknown): unknown {
+  const value = leafOf(shape, json);
   if (shape.type === 'fixed' && shape.isPrefixedHex && shape.length === 20 && !hasRightChecksum(json as string))
-    mustBe(pointer, 'an address with a right checksum', 'copy it again');
-};
+    mustBe('an address with a right checksum', 'copy it again');
+  return value;
+}
+
+const CHECKED: Builder = { ...PLAIN, leaf: checkedLeaf };
 
 /** Throws a problem with the place of what is wrong. */
-export function valueOfJson(shape: Shape, json: unknown, pointer: string, check: LeafCheck = checkChecksum): unknown {
+export function valueOfJson(shape: Shape, json: unknown, pointer: string, builder: Builder = CHECKED): unknown {
   try {
-    return fromJson(shape, json, pointer, check);
+    return fromJson(shape, json, builder);
   } catch (error) {
-    throw error instanceof Mismatch ? invalidAt(error.pointer, error.problem, error.hint) : error;
+    throw error instanceof Mismatch ? invalidAt(pointer + error.pointer, error.problem, error.hint) : error;
   }
 }
 
@@ -52,15 +63,9 @@ export function encodePayload(codec: Codec<unknown>, json: unknown, pointer: str
   return encodeValue(codec, valueOfJson(shapeOf(codec), json, pointer), pointer);
 }
 
-/** The codecs of an installed module are in its bundle, so its declarations have to tell the form of a text. */
-const checkMeaning: LeafCheck = ({ meaning }, value, pointer) => {
-  if (meaning === 'member' && !isMemberId(value as string)) mustBe(pointer, 'the id of a member, such as org0');
-  if (meaning === 'token' && !isTokenId(value as string)) mustBe(pointer, 'the symbol of a token, such as QRT');
-};
-
 /** Like {@link encodePayload}, by the type that an installed module declares. */
 export function encodeDeclared(shape: Shape, json: unknown, pointer: string): Bytes {
-  const normal = toJson(shape, valueOfJson(shape, json, pointer, checkMeaning)) as JsonObject;
+  const normal = toBinaryJson(shape, valueOfJson(shape, json, pointer)) as JsonObject;
   return encodeValue(installedPayload, normal, pointer);
 }
 

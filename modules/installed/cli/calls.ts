@@ -2,12 +2,14 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { sha256Hex } from '#crypto';
 import {
   type Context,
   contextOf,
   integer,
   isWithoutNode,
   paragraph,
+  printable,
   readText,
   resolveAddress,
   type SigningContext,
@@ -17,10 +19,11 @@ import {
   writeOutputFile,
   writeStateProof,
 } from '../../../cli/module.ts';
+import { lookUpAll } from '../../../client/reading/lookups.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import { installedPayload, isOfInstalledModule, moduleNameOf } from '../../../ledger/module/installed.ts';
-import { fromJson, Mismatch, toJson } from '../../../ledger/module/json.ts';
+import { fromJson, Mismatch, toBinaryJson, toJson } from '../../../ledger/module/json.ts';
 import { InvariantError } from '../../../ledger/types/assert.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
@@ -93,10 +96,10 @@ function withAddresses(context: Context, shape: Shape | undefined, json: unknown
   );
 }
 
-/** Returns the JSON in its normal form. Throws USAGE. */
-function checked(context: Context, name: string, shape: Shape, json: JsonObject): JsonObject {
+/** Returns the value that the JSON stands for. Throws USAGE. */
+function checked(context: Context, name: string, shape: Shape, json: JsonObject): unknown {
   try {
-    return toJson(shape, fromJson(shape, withAddresses(context, shape, json))) as JsonObject;
+    return fromJson(shape, withAddresses(context, shape, json));
   } catch (error) {
     if (!(error instanceof Mismatch)) throw error;
     throw usageError(`${name}: ${error.message}`, error.hint ?? `it takes ${shapeText(shape)}`);
@@ -116,7 +119,7 @@ async function operationOf(context: SigningContext, kind: string, argument = '{}
         kind,
         operations.map(each => each.kind),
       );
-    json = checked(context, kind, declared.payload, json);
+    json = toBinaryJson(declared.payload, checked(context, kind, declared.payload, json)) as JsonObject;
   }
   try {
     return [{ kind, payload: encode(installedPayload, json) }];
@@ -131,15 +134,19 @@ interface QueryOptions {
   readonly proofs?: string;
 }
 
-async function writeProofs(rpc: Rpc, folder: string, keys: readonly string[], height: number): Promise<object[]> {
-  const proofs: object[] = [];
+interface WrittenProof {
+  readonly key: string;
+  readonly file: string;
+}
+
+/** The name of a file follows from what it proves, so queries can share a folder. */
+async function writeProofs(rpc: Rpc, folder: string, keys: readonly string[], height: number): Promise<WrittenProof[]> {
   mkdirSync(folder, { recursive: true });
-  for (const [i, key] of keys.entries()) {
-    const file = join(folder, `${height}-${i + 1}.proof`);
+  return lookUpAll(keys, async key => {
+    const file = join(folder, `${height}-${sha256Hex(utf8(key)).slice(0, 16)}.proof`);
     writeOutputFile(file, decodeResponseBase64(unwrap(await rpc.call('state_getProof', { key, height })).bundle));
-    proofs.push({ key, file });
-  }
-  return proofs;
+    return { key, file };
+  });
 }
 
 async function query(name: string, argument: string, options: QueryOptions, command: Command): Promise<void> {
@@ -158,14 +165,13 @@ async function query(name: string, argument: string, options: QueryOptions, comm
     );
   const params = isPast
     ? withAddresses(context, declared?.params, json)
-    : checked(context, name, declared!.params, json);
+    : toJson(declared!.params, checked(context, name, declared!.params, json));
   const answer = unwrap(
     await rpc.call('module_query', { query: name, params, ...(isPast && { height: options.height }) }),
   );
   const proofs =
     options.proofs === undefined ? null : await writeProofs(rpc, options.proofs, answer.keys, answer.height);
-  if (proofs !== null)
-    output.note(`${options.proofs} has a proof of each of the ${proofs.length} values that the query has read`);
+  for (const { file, key } of proofs ?? []) output.note(printable(`${file} proves ${key}`));
   output.answer({ ...answer, ...(proofs && { proofs }) }, () => JSON.stringify(answer.result, null, 2));
 }
 

@@ -5,7 +5,7 @@
 import type { Address, Context, ModuleState, Outcome, Refusal, StateReader } from '../../../ledger/module/contract.ts';
 import { entry, type StateEntry } from '../../../ledger/module/entry.ts';
 import { installedPayload } from '../../../ledger/module/installed.ts';
-import { fromJson, Mismatch, toJson } from '../../../ledger/module/json.ts';
+import { fromJson, Mismatch, toBinaryJson } from '../../../ledger/module/json.ts';
 import type { EventAttributes } from '../../../ledger/module/module.ts';
 import { type Codec, encode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
@@ -42,7 +42,7 @@ function asPayload<P>(schema: Codec<P>): Codec<P> {
     write(writer, value) {
       // Only the codec knows all its conditions.
       encode(schema, value);
-      installedPayload.write(writer, toJson(shape, value) as JsonObject);
+      installedPayload.write(writer, toBinaryJson(shape, value) as JsonObject);
     },
     read(reader) {
       try {

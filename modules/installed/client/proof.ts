@@ -20,7 +20,7 @@ export interface EntryDemand<T, K extends readonly unknown[]> extends StateDeman
 
 /** A value stays as it was written until it is written again, so a proof can have that of an earlier version. */
 function migrated(shape: Shape, migrations: readonly Migration[], stored: StoredValue): unknown {
-  if (stored.migrations > migrations.length) throw new Mismatch('', 'was written after a later migration');
+  if (stored.migrations > migrations.length) throw new Mismatch('was written after a later migration');
   const shapes = [...migrations.map(({ from }) => shapeOf(from)), shape];
   let json = stored.value;
   for (let i = stored.migrations; i < migrations.length; i++)

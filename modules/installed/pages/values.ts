@@ -51,7 +51,7 @@ function nestedPart(json: JsonValue, shape: Shape | undefined, names: Names): Pa
   if (isJsonObject(json))
     return fieldFacts(json, shape, names).map(([name, value]) => html`<div><small>${name}</small> ${value}</div>`);
   const item = shape?.type === 'list' ? shape.item : undefined;
-  return foldedList(json, each => nestedPart(each, item, names)) ?? 'none';
+  return foldedList(json as readonly JsonValue[], each => nestedPart(each, item, names)) ?? 'none';
 }
 
 /** `shape` is undefined if the node lacks the bundle. */

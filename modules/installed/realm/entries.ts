@@ -1,7 +1,6 @@
 /** The entries of a bundle: its only way to the state, and only to the keys that it declares below its name. */
 import { entry } from '../../../ledger/module/entry.ts';
-import { type StoredValue, storedValue } from '../../../ledger/module/installed.ts';
-import { fromJson } from '../../../ledger/module/json.ts';
+import { binaryStoredValue, type StoredValue } from '../../../ledger/module/installed.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { type DeclaredEntry, escapeKey, hasForm, prefixOf } from '../rules/declarations.ts';
@@ -10,7 +9,7 @@ import { deep, expose, listOf, newRecord, type Untyped } from './intrinsics.ts';
 import { charge, compared } from './meter.ts';
 import { running, runningOperation } from './run.ts';
 import { seal, shapeIn } from './types.ts';
-import { type CheckedShape, copyIn, copyOut, jsonOf } from './values.ts';
+import { binaryJsonOf, type CheckedShape, copyOut, storedIn } from './values.ts';
 
 /** The API proves no longer key. */
 const KEY_LENGTH_MAX = 512;
@@ -19,7 +18,7 @@ const PAGE_MAX = 1_000;
 /** For searching and copying the pages of an index. */
 const INDEX_STEPS = 256;
 
-const stored = entry(storedValue, (key: string) => key);
+const stored = entry(binaryStoredValue, (key: string) => key);
 
 interface Parts {
   readonly shape: CheckedShape;
@@ -79,9 +78,9 @@ function valueIn({ shape, migrations }: Declared, { migrations: done, value }: S
   let json = value;
   for (let i = done; i < migrations.length; i++) {
     const { convert } = migrations[i];
-    json = jsonOf(shapeAfter(i + 1), convert(copyIn(fromJson(shapeAfter(i), json))));
+    json = binaryJsonOf(shapeAfter(i + 1), convert(storedIn(shapeAfter(i), json)));
   }
-  return copyIn(fromJson(shape, json));
+  return storedIn(shape, json);
 }
 
 function get(this: unknown, _state: unknown, ...parts: unknown[]): unknown {
@@ -94,7 +93,8 @@ function set(this: unknown, _state: unknown, value: unknown, ...parts: unknown[]
   const { state } = runningOperation();
   const declared = declaredAs(this);
   const key = keyOf(declared, parts);
-  const next = value === null ? null : { migrations: declared.migrations.length, value: jsonOf(declared.shape, value) };
+  const next =
+    value === null ? null : { migrations: declared.migrations.length, value: binaryJsonOf(declared.shape, value) };
   if (declared.isListed && (state.get(key) === null) !== (next === null)) {
     const prefix = prefixOf(declared.form);
     const index = new KeyIndex(state, prefix);

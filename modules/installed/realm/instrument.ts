@@ -18,9 +18,9 @@ interface Import {
 }
 
 export interface Instrumented {
-  /** Takes {@link PARAMETERS}, and returns the file's exports. */
+  /** Takes {@link PARAMETERS}. It returns a function that evaluates the file, and returns its exports. */
   readonly body: string;
-  /** The function expects what these export, in this order. */
+  /** That function takes a list of what these export. */
   readonly imports: readonly Import[];
   readonly exports: readonly string[];
 }
@@ -30,7 +30,7 @@ const PATTERN = `${RESERVED}pattern`;
 const IMPORTS = `${RESERVED}imports`;
 const ENTERED = `${RESERVED}entered`;
 const DEFAULT = `${RESERVED}default`;
-export const PARAMETERS: readonly string[] = [PROBES, PATTERN, IMPORTS, ...Object.keys(GLOBALS)];
+export const PARAMETERS: readonly string[] = [PROBES, PATTERN, ...Object.keys(GLOBALS)];
 
 const isLoop = (node: AnyNode): boolean => /^(For|While|DoWhile)/.test(node.type);
 
@@ -80,7 +80,11 @@ class Instrumenter {
     const code = this.#splice(program);
     const exported = [...this.#exports].map(([name, value]) => `${JSON.stringify(name)}: ${value}`).join(', ');
     const body = this.#counted(program, `${this.#bindings.join('')}${code}\n;return { ${exported} };`);
-    return { body: `'use strict'; ${body}`, imports: this.#imports, exports: [...this.#exports.keys()] };
+    return {
+      body: `'use strict'; return ${IMPORTS} => { ${body} };`,
+      imports: this.#imports,
+      exports: [...this.#exports.keys()],
+    };
   }
 
   /** The source of a node, with each child as `rewrite` returns it. */

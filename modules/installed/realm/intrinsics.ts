@@ -36,19 +36,13 @@ export const context = createContext(constants.DONT_CONTEXTIFY, { codeGeneration
 const real: Untyped = runInContext(
   `({ Object, Function, Array, String, Number, BigInt, Boolean, Map, Set, Uint8Array, Iterator, Math,
       iterators: [[].values(), new Map().keys(), new Set().keys(), ''[Symbol.iterator]()].map(Object.getPrototypeOf),
-      record: () => ({}), list: () => [] })`,
+      record: () => ({}), list: items => [...items] })`,
   context,
 );
 
 export const newRecord: () => Record<string, unknown> = real.record;
-export const newList: () => unknown[] = real.list;
+export const listOf: (items: readonly unknown[]) => unknown[] = real.list;
 export const RealmBytes: Uint8ArrayConstructor = real.Uint8Array;
-
-export function listOf(items: readonly unknown[]): unknown[] {
-  const list = newList();
-  for (let i = 0; i < items.length; i++) list[i] = items[i];
-  return list;
-}
 
 /** A function of the host must not lead to the host's prototypes, nor have a name that a bundler has chosen. */
 function adopt<F extends object>(fn: F, statics: object = {}): F {
@@ -183,7 +177,7 @@ const arrayMethods: Record<string, Callable> = {
     return sortInto(this, this, compare);
   }),
   toSorted: deep(function (compare) {
-    return sortInto(newList(), this, compare);
+    return sortInto(listOf([]), this, compare);
   }),
 };
 

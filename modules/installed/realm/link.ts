@@ -20,10 +20,9 @@ interface Compiled {
   readonly exports: readonly string[];
   /** For each import, the place of its file. */
   readonly imports: readonly number[];
-  run(...args: readonly unknown[]): object;
+  run(imported: readonly unknown[]): object;
 }
 
-const globals = Object.values(GLOBALS);
 const contract: Compiled = {
   path: CONTRACT,
   exports: Object.keys(CONTRACT_EXPORTS),
@@ -33,10 +32,8 @@ const contract: Compiled = {
 
 function compile(path: string, body: string): Compiled['run'] {
   try {
-    return compileFunction(body, [...PARAMETERS], {
-      parsingContext: context,
-      filename: FILE_SCHEME + path,
-    }) as Compiled['run'];
+    const create = compileFunction(body, [...PARAMETERS], { parsingContext: context, filename: FILE_SCHEME + path });
+    return create(probes, patternOf, ...Object.values(GLOBALS));
   } catch (error) {
     throw invalidModule(`${path}: ${(error as Error).message}`);
   }
@@ -69,15 +66,7 @@ export function link(files: readonly SourceFile[]): Linked {
   }
   function evaluate(): void {
     const exported: object[] = [];
-    for (const { imports, run } of compiled)
-      exported.push(
-        run(
-          probes,
-          patternOf,
-          imports.map(at => exported[at]),
-          ...globals,
-        ),
-      );
+    for (const { imports, run } of compiled) exported.push(run(imports.map(at => exported[at])));
   }
   return { evaluate, imported };
 }

@@ -1,6 +1,6 @@
 /** Turns a bundle into a module that the ledger can run. */
 import type { InstalledModule } from '../../../ledger/module/installed.ts';
-import { fromJson, Mismatch, toJson } from '../../../ledger/module/json.ts';
+import { Mismatch } from '../../../ledger/module/json.ts';
 import { type Context, done, type Outcome, refuse } from '../../../ledger/module/operation.ts';
 import { AccessLimitError } from '../../../ledger/state/meter.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
@@ -18,7 +18,7 @@ import { listOf, newRecord, type Untyped } from './intrinsics.ts';
 import { link } from './link.ts';
 import { begin, STATE, type View, withModule } from './run.ts';
 import { shapeIn } from './types.ts';
-import { checkAccepted, copyIn, copyOut, jsonOf } from './values.ts';
+import { copyOut, jsonOf, sentIn } from './values.ts';
 
 /** Every operation evaluates the files again, and pays for that. */
 const DECLARATIONS_WEIGHT_MAX = 5_000;
@@ -57,11 +57,14 @@ function viewIn({ chainId, time, height }: View): Record<string, unknown> {
   return view;
 }
 
+/** Most accounts share a few. */
+const roleLists = new WeakMap<readonly string[], readonly unknown[]>();
+
 function contextIn(context: Context): object {
   const sender = newRecord();
   sender.address = context.sender.address;
   sender.member = context.sender.member;
-  sender.roles = listOf(context.sender.roles);
+  sender.roles = roleLists.getOrInsertComputed(context.sender.roles, roles => Object.freeze(listOf(roles)));
   const given = viewIn(context);
   given.sender = sender;
   given.transaction = context.transaction;
@@ -72,7 +75,7 @@ function contextIn(context: Context): object {
 /** Only a mismatch of the input itself is the fault of whoever has sent it. */
 function parsed(type: unknown, json: unknown): Result<unknown, Mismatch> {
   try {
-    return ok(fromJson(shapeIn(type), json, '', checkAccepted));
+    return ok(sentIn(shapeIn(type), json));
   } catch (error) {
     if (error instanceof Mismatch) return err(error);
     throw error;
@@ -118,12 +121,12 @@ export function loadBundle(bundle: string): LoadedModule {
       if (!payload.ok) return refuse('BAD_PAYLOAD', payload.error.pointer);
       const run = begin({ declarations, view: context, operation: context, module });
       if (signers !== undefined) {
-        const wanted = signers(contextIn(context), copyIn(payload.value));
+        const wanted = signers(contextIn(context), sentIn(shapeIn(schema), json));
         if (run.refusal !== null || wanted?.ok === false) return run.refusal ?? outcomeOf(wanted, declarations);
-        const signed = sign(context, kind, toJson(shapeIn(schema), payload.value), copyOut(wanted));
+        const signed = sign(context, kind, jsonOf(shapeIn(schema), payload.value), copyOut(wanted));
         if (!signed.ok || signed.missing > 0) return signed;
       }
-      const returned = apply(contextIn(context), copyIn(payload.value));
+      const returned = apply(contextIn(context), payload.value);
       return run.refusal ?? outcomeOf(returned, declarations);
     });
   }
@@ -136,7 +139,7 @@ export function loadBundle(bundle: string): LoadedModule {
         const input = parsed(params, json);
         if (!input.ok) return err({ code: 'INVALID_PARAMS', message: input.error.message });
         begin({ declarations, view, operation: null, module });
-        return ok(jsonOf(shapeIn(result), answer(viewIn(view), copyIn(input.value))));
+        return ok(jsonOf(shapeIn(result), answer(viewIn(view), input.value)));
       });
     } catch (error) {
       if (error instanceof FaultError) throw error;

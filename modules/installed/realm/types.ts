@@ -2,11 +2,11 @@
  * The codecs of `quorate/module`, as a bundle gets them: handles of shapes. Its values are stored as JSON, so it needs
  * nothing else of a codec, and shapes are cheap enough to be created again for each run.
  */
-import { amount, isTokenId, tokenId } from '../../../ledger/system/tokens/token.ts';
+import { amount, tokenId } from '../../../ledger/system/tokens/token.ts';
 import { address } from '../../../ledger/types/address.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { bool, type Codec } from '../../../ledger/types/codec.ts';
-import { hash, height, isMemberId, memberId, timestamp } from '../../../ledger/types/ids.ts';
+import { hash, height, memberId, timestamp } from '../../../ledger/types/ids.ts';
 import { shapeOf } from '../../../ledger/types/shape.ts';
 import { expose, type Untyped } from './intrinsics.ts';
 import { namesIn } from './meter.ts';
@@ -74,10 +74,10 @@ export const TYPES: Readonly<Record<string, object>> = {
   bool: fixed(bool),
   hash: fixed(hash),
   height: fixed(height),
-  memberId: fixed(memberId, { accepts: isMemberId, form: 'the id of a member' }),
-  positiveAmount: fixed(amount, { accepts: value => value > 0n, form: 'above zero' }),
+  memberId: fixed(memberId),
+  positiveAmount: fixed(amount, { isPositive: true }),
   timestamp: fixed(timestamp),
-  tokenId: fixed(tokenId, { accepts: isTokenId, form: 'the symbol of a token' }),
+  tokenId: fixed(tokenId),
   bigUint: creating(max => ({ type: 'bigUint', bytesMax: limit(max, INTEGER_BYTES_MAX) })),
   bytes: creating(max => ({ type: 'bytes', bytesMax: limit(max) })),
   list: creating((item, max) => ({ type: 'list', item: shapeIn(item), max: limit(max) })),

@@ -3,7 +3,7 @@
  * cannot list them. Pages are split when they are full, and deleted when they are empty.
  */
 import { entry } from '../../../ledger/module/entry.ts';
-import { storedValue } from '../../../ledger/module/installed.ts';
+import { binaryStoredValue } from '../../../ledger/module/installed.ts';
 import type { ModuleState } from '../../../ledger/module/operation.ts';
 
 /** `pages` is empty in a leaf. Elsewhere it has one more than `keys`, each of which begins the page after it. */
@@ -18,7 +18,7 @@ const SPLIT_KEYS_MIN = 5;
 const ROOT = 0;
 const EMPTY: Page = { keys: [], pages: [] };
 
-const stored = entry(storedValue, (name: string, page: number | 'last') => `${name}#${page}`);
+const stored = entry(binaryStoredValue, (name: string, page: number | 'last') => `${name}#${page}`);
 
 const isFull = ({ keys }: Page): boolean =>
   keys.length > PAGE_KEYS_MAX || (keys.length >= SPLIT_KEYS_MIN && keys.join('').length > PAGE_CHARACTERS_MAX);

@@ -2,7 +2,7 @@
 import { sha256Hex } from '#crypto';
 import type { Context, MemberId } from '../../../ledger/module/contract.ts';
 import { entry } from '../../../ledger/module/entry.ts';
-import { moduleNameOf, storedValue } from '../../../ledger/module/installed.ts';
+import { binaryStoredValue, moduleNameOf } from '../../../ledger/module/installed.ts';
 import type { EventAttributes } from '../../../ledger/module/module.ts';
 import { type Outcome, type Role, refuse } from '../../../ledger/module/operation.ts';
 import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
@@ -35,7 +35,7 @@ export const SIGNED_ATTRIBUTES: EventAttributes = {
 
 type Signature = { readonly member: MemberId; readonly until: Millis };
 
-const requests = entry(storedValue, (module: string, request: Hash) => `${module}/.signatures/${request}`);
+const requests = entry(binaryStoredValue, (module: string, request: Hash) => `${module}/.signatures/${request}`);
 
 /** Counts the sender's member. `payload` must be in its normal form. The operation is due if nobody is `missing`. */
 export function sign(
