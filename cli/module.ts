@@ -77,6 +77,7 @@ export {
 } from './module-cli.ts';
 export { CODE_BYTES_OPTION } from './network/contract-options.ts';
 export { hideFromGit, homeWithData } from './network/directory.ts';
+export { createDirectory } from './network/new-directory.ts';
 export { checkNotRunning } from './network/process.ts';
 export {
   type Display,

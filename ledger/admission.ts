@@ -21,7 +21,7 @@ import type { Address } from './types/address.ts';
 import { decodeInPlace } from './types/codec.ts';
 import { err, ok, type Result } from './types/errors.ts';
 import type { ChainId, MemberId, Millis, TransactionId } from './types/ids.ts';
-import type { JsonObject } from './types/json-value.ts';
+import type { JsonRecord } from './types/json-value.ts';
 import type { Succession } from './types/succession.ts';
 import { type IdentifiedTransaction, type Operation, summaryOf, type TransactionSummary } from './types/transaction.ts';
 
@@ -149,7 +149,7 @@ function installedOperation({ host }: Rules, { modules }: Voted, kind: string): 
   return {
     kind,
     schema: binaryPayload,
-    apply: (context, payload) => host(version).apply(context, kind, payload as JsonObject),
+    apply: (context, payload) => host(version).apply(context, kind, payload as JsonRecord),
   };
 }
 

@@ -1,19 +1,14 @@
 /** How bytes, times and receipts are written in the JSON that clients get, and how much of it fits on a page. */
 import { outcomeOf } from '../client/transactions/outcome.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
-import type { Millis } from '../ledger/types/ids.ts';
 import type { FinalReceipt } from '../ledger/types/receipt.ts';
 
 export function toBase64(bytes: Bytes): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
 }
 
+export { formatTimestamp } from '../client/text/timestamp.ts';
 export { fromBase64 } from '../ledger/module/json.ts';
-
-/** 9999-12-31T23:59:59.999Z. Later times have no RFC 3339 form, and are shown as this one. */
-const TIME_MAX = 253_402_300_799_999;
-
-export const formatTimestamp = (time: Millis): string => new Date(Math.min(time, TIME_MAX)).toISOString();
 
 export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt) => ({
   ...outcomeOf(receipt),

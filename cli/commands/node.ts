@@ -17,7 +17,7 @@ import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { readTextBytes } from '../input/input-files.ts';
 import { nodesAt } from '../ledger/nodes.ts';
-import { createDirectory } from '../network/new-directory.ts';
+import { createPrivateDirectory } from '../network/new-directory.ts';
 import { acquirePidFile, checkNotRunning, listeningText } from '../network/process.ts';
 import { prepareVaultValidator, signerFields, signerSteps, writeVaultValidator } from '../network/vault-validator.ts';
 import { paragraph } from '../output/help.ts';
@@ -168,7 +168,7 @@ async function create({ observer, genesis, vaultKey, signerHome }: CreateOptions
   const state = genesisText && unwrap(parseGenesis(genesisText)).evm?.state;
   if (state) readStateFile(stateFileOf(genesis!), state.hash);
   const vaulted = vaultKey === undefined ? null : await prepareVaultValidator({ home, output }, vaultKey, signerHome);
-  const { nodeKey, validatorKey } = await createDirectory(home, 'HOME_EXISTS', async draft => {
+  const { nodeKey, validatorKey } = await createPrivateDirectory(home, 'HOME_EXISTS', async draft => {
     const keys = {
       nodeKey: publicKeyText(publicKeyOf(createKey(join(draft, 'keys', 'node.key')))),
       validatorKey: observer

@@ -11,7 +11,7 @@ import { administeredNode } from '../auth/own-node.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { ownRpcUrl } from '../network/directory.ts';
-import { checkNewDirectory, createDirectory } from '../network/new-directory.ts';
+import { checkNewDirectory, createPrivateDirectory } from '../network/new-directory.ts';
 import { choosePorts } from '../network/ports.ts';
 import { checkNotRunning } from '../network/process.ts';
 import { signerSocketIn } from '../network/vault-validator.ts';
@@ -86,11 +86,11 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
 
   let modules: readonly string[] = [];
   const nodeKey = publicKeyText(
-    await createDirectory(out, 'HOME_EXISTS', async draft => {
+    await createPrivateDirectory(out, 'HOME_EXISTS', async draft => {
       const key = homes.writeStandbyHome(draft, primary, { signer, ports: ports! });
       modules = await homes.copyInstalledCode(draft, primary);
       if (signerHome !== null)
-        await createDirectory(signerHome, 'HOME_EXISTS', inner =>
+        await createPrivateDirectory(signerHome, 'HOME_EXISTS', inner =>
           homes.writeSignerHome(inner, primary, validator.self),
         );
       return key;

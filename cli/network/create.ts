@@ -13,7 +13,7 @@ import { loadGenesis } from '../../node/home/home.ts';
 import { copyStateFile } from '../../node/home/imported-state.ts';
 import { createKey, createValidatorKey } from '../../node/home/keys.ts';
 import { peerAddress } from '../../node/network/multiaddr.ts';
-import { createDirectory } from './new-directory.ts';
+import { createPrivateDirectory } from './new-directory.ts';
 import { genesisOf, type NetworkPlan, type NodeKeys, nodeName } from './plan.ts';
 import { choosePorts, type NodePorts } from './ports.ts';
 
@@ -53,7 +53,7 @@ export async function createNetwork(
 ): Promise<CreatedNetwork> {
   const target = resolve(directory);
   const ports = await choosePorts(basePort, validators);
-  const genesis = await createDirectory(target, 'NETWORK_EXISTS', async draft => {
+  const genesis = await createPrivateDirectory(target, 'NETWORK_EXISTS', async draft => {
     const written = await writeNodes(draft, plan, ports, amendGenesis);
     await saveWallets?.(draft);
     return written;

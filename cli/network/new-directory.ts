@@ -1,4 +1,4 @@
-/** Creates directories with keys: either completely or not at all. */
+/** Creates directories either completely or not at all. */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -7,14 +7,28 @@ import { listDirectory } from '../input/input-files.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { hideFromGit } from './directory.ts';
 
+/** Like {@link createDirectory}, for keys: only its owner can read it, and it stays out of commits. */
+export function createPrivateDirectory<T>(
+  directory: string,
+  code: string,
+  write: (draft: string) => T | Promise<T>,
+): Promise<T> {
+  function writePrivately(draft: string): T | Promise<T> {
+    hideFromGit(draft);
+    return write(draft);
+  }
+  return createDirectory(directory, code, writePrivately, 0o700);
+}
+
 /**
- * Creates the directory with the files that `write` puts into a draft of it, and keeps it out of commits. Throws the
- * fault of {@link checkNewDirectory}, and whatever `write` throws.
+ * Creates the directory with the files that `write` puts into a draft of it. Throws the fault of
+ * {@link checkNewDirectory}, and whatever `write` throws.
  */
 export async function createDirectory<T>(
   directory: string,
   code: string,
   write: (draft: string) => T | Promise<T>,
+  mode = 0o777,
 ): Promise<T> {
   const target = checkNewDirectory(directory, code);
   // Keep an existing directory: it may be the current one of a shell, or a mount point.
@@ -26,8 +40,7 @@ export async function createDirectory<T>(
   const remove = () => rmSync(draft, { recursive: true, force: true });
   const release = onTerminationSignal(remove);
   try {
-    mkdirSync(draft, { recursive: true, mode: 0o700 });
-    hideFromGit(draft);
+    mkdirSync(draft, { recursive: true, mode });
     const written = await write(draft);
     // Another process may have created the directory meanwhile.
     checkNewDirectory(target, code);
@@ -42,7 +55,7 @@ export async function createDirectory<T>(
 
 const DRAFT = /^\.(\d{1,10})-\d+\.draft$/;
 
-/** Removes the drafts of processes that were killed. They contain keys that nobody will use. */
+/** Removes the drafts of processes that were killed. They can contain keys that nobody will use. */
 function removeStaleDrafts(parent: string): void {
   for (const name of listDirectory(parent)) {
     const pid = DRAFT.exec(name)?.[1];

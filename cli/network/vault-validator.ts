@@ -9,7 +9,7 @@ import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import { vaultOf } from '../wallet/vault.ts';
-import { checkNewDirectory, createDirectory } from './new-directory.ts';
+import { checkNewDirectory, createPrivateDirectory } from './new-directory.ts';
 
 /** Systems allow 104 to 108 bytes. */
 const SOCKET_PATH_BYTES_MAX = 100;
@@ -55,7 +55,7 @@ export async function writeVaultValidator(
   genesis: Uint8Array | null,
 ): Promise<void> {
   saveVaultValidatorKey(nodeHome, reference, isNew);
-  await createDirectory(signerHome, 'HOME_EXISTS', draft => {
+  await createPrivateDirectory(signerHome, 'HOME_EXISTS', draft => {
     saveVaultValidatorKey(draft, reference, isNew);
     if (genesis !== null) writeFileSync(join(draft, 'genesis.json'), genesis);
   });

@@ -2,6 +2,7 @@
 import { type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Methods, ModuleDeclarations, ModuleVersion } from '../api.ts';
 import type { AskNode } from '../module-tables.ts';
+import { kindsIn } from './event-filter.ts';
 
 type KnownModule = Methods['module_get']['result'];
 
@@ -54,4 +55,15 @@ export async function declaredVersions(
     all.push({ ...version, declarations: declared.value });
   }
   return ok(all);
+}
+
+export async function fetchKinds(
+  call: AskNode,
+  module: KnownModule,
+  what: 'event' | 'operation',
+): Promise<Result<readonly string[] | null, Fault>> {
+  const versions = await declaredVersions(call, module);
+  if (!versions.ok) return versions;
+  const declared = versions.value.map(({ declarations }) => declarations);
+  return ok(kindsIn(declared, what));
 }

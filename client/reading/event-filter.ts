@@ -13,3 +13,16 @@ export const spellingsOf = (concern: string): ReadonlySet<string> =>
 /** A filter with any other kind is refused: a typing error would look like a ledger on which nothing happens. */
 export const eventKindsOf = (modules: readonly LedgerModule[]): readonly string[] =>
   modules.flatMap(({ events }) => Object.keys(events));
+
+interface Kinds {
+  readonly events: object;
+  readonly operations: readonly { readonly kind: string }[];
+}
+
+/** The kinds in any version of an installed module. Null if the node lacks one, which may have any. */
+export function kindsIn(versions: readonly (Kinds | null)[], what: 'event' | 'operation'): readonly string[] | null {
+  if (versions.includes(null)) return null;
+  const kindsOf = ({ events, operations }: Kinds): string[] =>
+    what === 'event' ? Object.keys(events) : operations.map(({ kind }) => kind);
+  return [...new Set(versions.flatMap(version => kindsOf(version!)))];
+}

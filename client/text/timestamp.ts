@@ -1,8 +1,7 @@
 import type { Millis } from '../../ledger/types/ids.ts';
+import { TIME_MAX } from '../../ledger/types/timestamp.ts';
 
-/** 9999-12-31T23:59:59.999Z. Later times have no RFC 3339 form, and are shown as this one. */
-const TIME_MAX = 253_402_300_799_999;
-
+/** A later time than the last that has this form is shown as that one. */
 export const formatTimestamp = (time: Millis): string => new Date(Math.min(time, TIME_MAX)).toISOString();
 
 /**

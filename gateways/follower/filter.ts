@@ -2,7 +2,7 @@
 
 import type { ReceiptEvent } from '../../client/api.ts';
 import type { AskNode } from '../../client/module-tables.ts';
-import { declaredVersions, findModule } from '../../client/reading/declarations.ts';
+import { fetchKinds, findModule } from '../../client/reading/declarations.ts';
 import { eventKindsOf, namesIn, spellingsOf } from '../../client/reading/event-filter.ts';
 import { isModuleName } from '../../ledger/module/installed.ts';
 import { isAddress } from '../../ledger/types/address.ts';
@@ -42,8 +42,7 @@ export async function fetchEventFilter(call: AskNode, given: Given): Promise<Res
     const module = unwrap(await findModule(call, name));
     // The filter is refused for it, so a request cannot make a call for each of any number of names.
     if (module === null) break;
-    const declared = unwrap(await declaredVersions(call, module)).map(({ declarations }) => declarations);
-    installed.set(name, declared.includes(null) ? null : declared.flatMap(each => Object.keys(each!.events)));
+    installed.set(name, unwrap(await fetchKinds(call, module, 'event')));
   }
   return eventFilter(given, installed);
 }

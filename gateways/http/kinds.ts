@@ -3,7 +3,7 @@ import type { Context } from '../../cli/context.ts';
 import { usageError } from '../../cli/fault.ts';
 import { unlessDown } from '../../cli/ledger/nodes.ts';
 import type { AskNode } from '../../client/module-tables.ts';
-import { declaredVersions, findModule } from '../../client/reading/declarations.ts';
+import { fetchKinds, findModule } from '../../client/reading/declarations.ts';
 import { isOfInstalledModule, moduleNameOf } from '../../ledger/module/installed.ts';
 import { operationsByKind } from '../../ledger/module/module.ts';
 import { closestWord, didYouMean } from '../../ledger/types/support/edit-distance.ts';
@@ -22,9 +22,8 @@ const scopesFor = (kinds: readonly string[]): string[] => [
 /** Returns null if no node tells: tokens are also issued where none can be reached, and before a module runs. */
 async function installedKinds(call: AskNode, name: string): Promise<readonly string[] | null> {
   const found = await findModule(call, name);
-  const versions = found.ok && found.value !== null ? await declaredVersions(call, found.value) : null;
-  if (!versions?.ok || versions.value.at(-1)!.declarations === null) return null;
-  return versions.value.flatMap(({ declarations }) => declarations?.operations.map(({ kind }) => kind) ?? []);
+  const kinds = found.ok && found.value !== null ? await fetchKinds(call, found.value, 'operation') : null;
+  return kinds?.ok ? kinds.value : null;
 }
 
 /** Throws USAGE for a scope that would allow nothing, and warns of one that cannot be checked. */

@@ -3,7 +3,7 @@
 import { type Codec, mapped, struct, text, uint } from '../types/codec.ts';
 import { FaultError } from '../types/errors.ts';
 import { type Hash, type Height, hash, height } from '../types/ids.ts';
-import { isJsonObject, type JsonObject, type JsonValue, jsonValue, plainJson } from '../types/json-value.ts';
+import { isJsonRecord, type JsonRecord, type JsonValue, jsonValue, plainJson } from '../types/json-value.ts';
 import type { Context, Outcome } from './operation.ts';
 
 /** The built-in modules, and what else names state or scopes. Part of the rules: a new name needs a new version. */
@@ -34,11 +34,11 @@ export interface ModuleVersion {
 export const moduleVersionFields = { name: moduleName, hash, from: height };
 
 /** Displays put its fields beside the operation's `kind`. */
-const payloadOf = (json: Codec<JsonValue>): Codec<JsonObject> =>
+const payloadOf = (json: Codec<JsonValue>): Codec<JsonRecord> =>
   mapped(
     json,
     (value, reader) =>
-      isJsonObject(value) && !Object.hasOwn(value, 'kind')
+      isJsonRecord(value) && !Object.hasOwn(value, 'kind')
         ? value
         : reader.fail('no object, or one with a field "kind"'),
     value => value,
@@ -54,27 +54,37 @@ const storedOf = (json: Codec<JsonValue>): Codec<StoredValue> =>
   struct<StoredValue>({ migrations: uint(), value: json });
 
 /** The payload of each operation of such a module, and each value below its name, as the API shows them. */
-export const installedPayload: Codec<JsonObject> = payloadOf(plainJson);
+export const installedPayload: Codec<JsonRecord> = payloadOf(plainJson);
 export const storedValue: Codec<StoredValue> = storedOf(plainJson);
 
 /** The same for rules, which need no base64. */
-export const binaryPayload: Codec<JsonObject> = payloadOf(jsonValue);
+export const binaryPayload: Codec<JsonRecord> = payloadOf(jsonValue);
 export const binaryStoredValue: Codec<StoredValue> = storedOf(jsonValue);
 
 export interface InstalledModule {
-  apply(context: Context, kind: string, payload: JsonObject): Outcome;
+  apply(context: Context, kind: string, payload: JsonRecord): Outcome;
 }
 
 /** Returns the code of a version. Throws a {@link FaultError} if this node cannot run it, which must stop the node. */
 export type ModuleHost = (version: ModuleVersion) => InstalledModule;
 
+export const CODE_FOLDER = 'modules';
+
+/** Where a node has a bundle, below its home. */
+export const codeFileOf = (hash: Hash): string => `${CODE_FOLDER}/${hash}.js`;
+
+/** Whether a node has stopped because it lacks a bundle, or cannot use it. */
+export const isModuleFault = ({ code }: { readonly code: string }): boolean => code.startsWith('MODULE_');
+
+export const installHint = (name: string, hash: Hash, home: string): string =>
+  `get the bundle from another member, or with quorate module get ${hash} --out ${name}.js --rpc OTHER-NODE; ` +
+  `read it, and run quorate module install ${name}.js --home ${home}`;
+
 export const notInstalled = ({ name, hash, from }: ModuleVersion): FaultError =>
   new FaultError({
     code: 'MODULE_NOT_INSTALLED',
     message: `from height ${from} on, the network runs the module ${name} with the hash ${hash}, which this node lacks`,
-    hint:
-      `get the bundle from another member, or with quorate module get ${hash} --out ${name}.js --rpc OTHER-NODE; ` +
-      `read it, run quorate module install ${name}.js --home NODE, and start the node, which continues where it stopped`,
+    hint: `${installHint(name, hash, 'NODE')}; then start the node, which continues where it stopped`,
     data: { name, hash, from },
   });
 

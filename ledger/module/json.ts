@@ -8,7 +8,7 @@ import { isAddress } from '../types/address.ts';
 import { InvariantError } from '../types/assert.ts';
 import { type Bytes, utf8 } from '../types/bytes.ts';
 import { isMemberId, type Millis, type PublicKey } from '../types/ids.ts';
-import { isJsonObject, type JsonValue } from '../types/json-value.ts';
+import { isJsonRecord, type JsonValue } from '../types/json-value.ts';
 import { mapLeaves, type Shape } from '../types/shape.ts';
 import { didYouMean } from '../types/support/edit-distance.ts';
 import { formatTime, parseRfc3339 } from '../types/timestamp.ts';
@@ -100,7 +100,7 @@ function partOf(shape: Shape, json: unknown, key: string | number, builder: Buil
 /** `type` is that of a variant, which the object has besides the fields. */
 function structOf(shape: Shape, json: unknown, builder: Builder, type?: string): object {
   const { fields } = shape as ShapeOf<'struct'>;
-  if (!isJsonObject(json)) return mustBe('an object');
+  if (!isJsonRecord(json)) return mustBe('an object');
   for (const name in json) {
     if (Object.hasOwn(fields, name) || (type !== undefined && name === 'type')) continue;
     const names = Object.keys(fields);
@@ -114,7 +114,7 @@ function structOf(shape: Shape, json: unknown, builder: Builder, type?: string):
 }
 
 function variantOf({ variants }: ShapeOf<'union'>, json: unknown, builder: Builder): object {
-  if (!isJsonObject(json)) return mustBe('an object');
+  if (!isJsonRecord(json)) return mustBe('an object');
   const { type } = json;
   if (typeof type !== 'string' || !Object.hasOwn(variants, type))
     throw new Mismatch(`must be ${anyOf(Object.keys(variants))}`).below('type');

@@ -9,8 +9,8 @@ import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
 /** Its numbers are integers from 0 to 2^53 - 1. The fields of an object have an order. Bytes stand for their base64. */
-export type JsonValue = null | boolean | number | string | Bytes | readonly JsonValue[] | JsonObject;
-export type JsonObject = { readonly [name: string]: JsonValue };
+export type JsonValue = null | boolean | number | string | Bytes | readonly JsonValue[] | JsonRecord;
+export type JsonRecord = { readonly [name: string]: JsonValue };
 
 /** Lists and objects inside each other. It bounds the stack of whatever walks a value. */
 export const NESTING_MAX = 16;
@@ -52,7 +52,7 @@ function write(writer: Writer, value: JsonValue, depth: number): void {
   } else writeNested(writer, value, depth + 1);
 }
 
-function writeNested(writer: Writer, value: readonly JsonValue[] | JsonObject, depth: number): void {
+function writeNested(writer: Writer, value: readonly JsonValue[] | JsonRecord, depth: number): void {
   assert(typeof value === 'object', 'not a JSON value');
   assert(depth <= NESTING_MAX, 'nested too deeply');
   if (Array.isArray(value)) {
@@ -66,7 +66,7 @@ function writeNested(writer: Writer, value: readonly JsonValue[] | JsonObject, d
   writer.varint(names.length);
   for (const name of names) {
     fieldName.write(writer, name);
-    write(writer, (value as JsonObject)[name]!, depth);
+    write(writer, (value as JsonRecord)[name]!, depth);
   }
 }
 
@@ -103,5 +103,5 @@ export const jsonValue: Codec<JsonValue> = {
 /** Reads bytes as their base64. For whoever shows a value or passes it on as JSON, and never encodes it again. */
 export const plainJson: Codec<JsonValue> = { ...jsonValue, read: reader => read(reader, 0, false) };
 
-export const isJsonObject = (json: unknown): json is JsonObject =>
+export const isJsonRecord = (json: unknown): json is JsonRecord =>
   typeof json === 'object' && json !== null && !Array.isArray(json) && !ArrayBuffer.isView(json);

@@ -3,6 +3,8 @@ import type { Millis } from './ids.ts';
 
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.(\d{1,12}))?(Z|[+-]\d\d:\d\d)$/;
 export const DAY_MS = 86_400_000;
+/** 9999-12-31T23:59:59.999Z. Later times have no RFC 3339 form. */
+export const TIME_MAX = 253_402_300_799_999;
 
 /** Days from 1970-01-01 to a date of the Gregorian calendar. Years start in March here, so that leap days come last. */
 function daysUntil(year: number, month: number, day: number): number {

@@ -41,6 +41,3 @@ export async function withStore<T>(
     await store.close();
   }
 }
-
-/** The folders of a home that a copy of it needs, to execute the same blocks. */
-export const CODE_FOLDERS: readonly string[] = MODULE_APIS.flatMap(api => api.codeFolder ?? []);

@@ -20,7 +20,7 @@ import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { bytesEntry, DESCRIPTION, type Entry, fileEntry, writeArchive } from './archive.ts';
 import { codeEntries, type SavedCode } from './code.ts';
-import { type Description, FORMAT, FORMAT_WITHOUT_CODE, type Progress } from './description.ts';
+import { type Description, FORMAT, type Progress } from './description.ts';
 import { copyLive } from './live-copy.ts';
 import { isSealedDirectory, sealedEntry } from './sealing.ts';
 
@@ -67,7 +67,7 @@ export async function writeBackup(
     // After the data, so that it has whatever those blocks have run.
     const { entries: code, ...modules } = codeEntries(home);
     const description: Description = {
-      format: code.length > 0 ? FORMAT : FORMAT_WITHOUT_CODE,
+      format: FORMAT,
       chainId: genesis.chainId,
       genesisId: genesisId(genesis),
       height,

@@ -4,8 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
-import { CODE_FOLDERS } from '../audit/stopped-node.ts';
-import { type CodeFiles, isCodeFile, readInstalledCode } from '../home/installed-code.ts';
+import { type CodeFiles, readInstalledCode } from '../home/installed-code.ts';
 import { loadKey } from '../home/keys.ts';
 import { installFile } from '../home/replace-file.ts';
 import { bytesEntry, type Entry } from './archive.ts';
@@ -13,8 +12,6 @@ import { bytesEntry, type Entry } from './archive.ts';
 /** Shows that the node with a certain key had these files. Its public key would not: anybody can write that. */
 export const CODE_MAC = 'installed.mac';
 const KEY_BYTES = 32;
-
-export const isCodeEntry = (name: string): boolean => isCodeFile(name) && CODE_FOLDERS.includes(name.split('/')[0]!);
 
 /** The names are enough, as each has the hash of its content. */
 function macOf({ secret }: SecretKey, files: CodeFiles): Bytes {
@@ -30,7 +27,7 @@ export interface SavedCode {
 }
 
 export function codeEntries(home: string): SavedCode & { readonly entries: readonly Entry[] } {
-  const { intact, changed } = readInstalledCode(home, CODE_FOLDERS);
+  const { intact, changed } = readInstalledCode(home);
   const entries = [...intact].map(([name, bytes]) => bytesEntry(name, bytes));
   const keyFile = join(home, 'keys', 'node.key');
   if (intact.size > 0 && existsSync(keyFile)) entries.push(bytesEntry(CODE_MAC, macOf(loadKey(keyFile), intact)));
@@ -57,7 +54,7 @@ export async function restoreCode(
   ownKey: SecretKey | null,
 ): Promise<RestoredCode> {
   const isOwn = ownKey === null || (mac !== null && equalBytes(mac, macOf(ownKey, files)));
-  const { intact, changed } = readInstalledCode(home, CODE_FOLDERS);
+  const { intact, changed } = readInstalledCode(home);
   const lacking = [...files.keys()].filter(name => !intact.has(name));
   // The name of a changed file shows that this operator has installed the original.
   const restored = lacking.filter(name => isOwn || changed.includes(name));

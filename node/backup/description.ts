@@ -3,13 +3,11 @@ import * as v from 'valibot';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { DESCRIPTION, damaged } from './archive.ts';
 
-/** Format 1 has private data in clear. */
+/** Format 1 has private data in clear, and format 2 has no installed code. */
 export const FORMAT = 3;
-/** A backup without installed code keeps this format, so that earlier releases can restore it. */
-export const FORMAT_WITHOUT_CODE = 2;
 
 const schema = v.object({
-  format: v.picklist([1, FORMAT_WITHOUT_CODE, FORMAT]),
+  format: v.picklist([1, 2, FORMAT]),
   chainId: v.string(),
   genesisId: v.string(),
   /** The last final block in it. */

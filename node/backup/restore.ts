@@ -12,13 +12,13 @@ import { loadConfig, parseConfig } from '../home/config.ts';
 import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
 import { loadGenesis } from '../home/home.ts';
 import { STATE_FILE } from '../home/imported-state.ts';
-import { matchesName } from '../home/installed-code.ts';
+import { isCodeFile, matchesName } from '../home/installed-code.ts';
 import { loadKey } from '../home/keys.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { replaceLargeFile } from '../home/replace-file.ts';
 import { DESCRIPTION, damaged, type Entry, readArchive } from './archive.ts';
 import { isHomeFile } from './backup.ts';
-import { type BackedUpCode, CODE_MAC, isCodeEntry, type RestoredCode, restoreCode } from './code.ts';
+import { type BackedUpCode, CODE_MAC, type RestoredCode, restoreCode } from './code.ts';
 import { type Description, type Progress, parseDescription } from './description.ts';
 import { hasFiles, isSealedDirectory, sealedDirectory, unseal } from './sealing.ts';
 
@@ -47,12 +47,12 @@ export async function checkBackup(file: string, { stage, signal }: Progress): Pr
       return;
     }
     homeBytes += size;
-    const belongs = name === DESCRIPTION || name === CODE_MAC || isHomeFile(name) || isCodeEntry(name);
+    const belongs = name === DESCRIPTION || name === CODE_MAC || isHomeFile(name) || isCodeFile(name);
     if (!belongs || homeBytes > HOME_BYTES_MAX) throw damaged(file, `${name} does not belong to it`);
     const bytes = await buffer(read() as AsyncIterable<Uint8Array>);
     if (name === DESCRIPTION) description = parseDescription(file, bytes);
     else if (name === CODE_MAC) mac = bytes;
-    else if (isCodeEntry(name)) codeFiles.set(name, bytes);
+    else if (isCodeFile(name)) codeFiles.set(name, bytes);
     else homeFiles.set(name, bytes);
   }
 

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import { configAfter } from '../../ledger/chain-config.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-import { CODE_FOLDERS, withStore } from '../audit/stopped-node.ts';
+import { withStore } from '../audit/stopped-node.ts';
 import { configText } from '../home/config.ts';
 import { syncDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
@@ -56,7 +56,7 @@ export async function removeMovedKey(primaryHome: string, signerHome: string): P
 
 /** The standby executes the same blocks, for the same operator. Returns the names of the files. */
 export async function copyInstalledCode(directory: string, primary: Home): Promise<string[]> {
-  const { intact } = readInstalledCode(primary.path, CODE_FOLDERS);
+  const { intact } = readInstalledCode(primary.path);
   for (const [name, bytes] of intact) await installFile(join(directory, name), bytes);
   return [...intact.keys()];
 }

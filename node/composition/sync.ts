@@ -1,6 +1,7 @@
 /** Connects block sync, snapshot sync and the feed to the node, with what they learn about the chains of peers. */
 
 import { isValidator } from '../../consensus/state.ts';
+import { isModuleFault } from '../../ledger/module/installed.ts';
 import { memberOfNode } from '../../ledger/sender-cache.ts';
 import { nodes } from '../../ledger/system/members/network-node.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -105,7 +106,7 @@ export function setUpSync(ports: AgreementPorts, { network, outages, finality, e
 
   /** Blocks are replayed while a snapshot is searched for. With that, the node needs no earlier version of a module. */
   async function failUnlessSkipped(error: unknown): Promise<never> {
-    if (error instanceof FaultError && error.code.startsWith('MODULE_')) await client.withoutSnapshot();
+    if (error instanceof FaultError && isModuleFault(error)) await client.withoutSnapshot();
     throw error;
   }
 

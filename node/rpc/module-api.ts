@@ -28,8 +28,6 @@ export interface ModuleApi {
   load?(): Promise<void>;
   /** Rules that depend on the files in the home of a node. */
   rulesIn?(home: string): LedgerModule;
-  /** The folder of a home with the code that its operator installs, as `SHA256.js`. Backups and standbys get it. */
-  readonly codeFolder?: string;
   /** Must not read from the ports before a call: the reference is generated without a node. */
   methods?(ports: ModuleMethodPorts): readonly Method[];
   /** Starts what runs beside the ledger, with a database and peers of its own. */

@@ -7,7 +7,7 @@ import { toBinaryJson } from '../../ledger/module/json.ts';
 import { proposeModule } from '../../ledger/system/validators/propose-module.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
-import type { JsonObject } from '../../ledger/types/json-value.ts';
+import type { JsonRecord } from '../../ledger/types/json-value.ts';
 import { shapeOf } from '../../ledger/types/shape.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { bundleFile } from '../../modules/installed/bundle/folder.ts';
@@ -38,7 +38,7 @@ const OPERATIONS: Readonly<Record<Kind, (payload: Put) => Operation>> = {
   builtIn: payload => operationOf(put, payload),
   installed: payload => ({
     kind: `${NAME}.put`,
-    payload: encode(installedPayload, toBinaryJson(shapeOf(put.schema), payload) as JsonObject),
+    payload: encode(installedPayload, toBinaryJson(shapeOf(put.schema), payload) as JsonRecord),
   }),
 };
 

@@ -90,7 +90,7 @@ test('a lone validator comes back with its chain, and votes only with consent', 
   const compressed = gzipSync(bytes);
   const cases: [Uint8Array, RegExp][] = [
     [changed('[network]', '[netwerk]'), /BACKUP_DAMAGED: .* config.toml does not match its checksum/],
-    [changed('"format": 2', '"format": 9'), /FORMAT_TOO_NEW/],
+    [changed('"format": 3', '"format": 9'), /FORMAT_TOO_NEW/],
     [changed('data/level/CURRENT', 'data/level/CURRANT'), /BACKUP_DAMAGED: .* unreadable at data\//],
     [bytes.subarray(0, bytes.lastIndexOf('SHA256SUMS')), /BACKUP_DAMAGED: .* ends after data\//],
     [bytes.subarray(0, bytes.indexOf('[network]')), /BACKUP_DAMAGED: .* config.toml/],

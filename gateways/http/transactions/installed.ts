@@ -3,7 +3,7 @@ import { findModule } from '../../../client/reading/declarations.ts';
 import { moduleNameOf } from '../../../ledger/module/installed.ts';
 import { type Bytes, compareText, utf8 } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { isJsonObject } from '../../../ledger/types/json-value.ts';
+import { isJsonRecord } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
@@ -15,7 +15,7 @@ import { encodeDeclared } from './payload.ts';
 /** Tells a payload from others without its type. Neither the order of fields counts, nor one that is null. */
 export function fingerprintOf(payload: unknown): Bytes {
   const text = JSON.stringify(payload ?? null, (_name, value) => {
-    if (!isJsonObject(value)) return value;
+    if (!isJsonRecord(value)) return value;
     const fields = Object.entries(value).filter(([, field]) => field !== null);
     return Object.fromEntries(fields.sort(([a], [b]) => compareText(a, b)));
   });

@@ -13,7 +13,7 @@ import {
 import { InvariantError } from '../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Codec, decode, encode } from '../../../ledger/types/codec.ts';
-import type { JsonObject } from '../../../ledger/types/json-value.ts';
+import type { JsonRecord } from '../../../ledger/types/json-value.ts';
 import { type Shape, shapeOf } from '../../../ledger/types/shape.ts';
 import { hasRightChecksum } from '../../../modules/evm/cli/abi.ts';
 import { invalidAt } from '../server/problem.ts';
@@ -65,7 +65,7 @@ export function encodePayload(codec: Codec<unknown>, json: unknown, pointer: str
 
 /** Like {@link encodePayload}, by the type that an installed module declares. */
 export function encodeDeclared(shape: Shape, json: unknown, pointer: string): Bytes {
-  const normal = toBinaryJson(shape, valueOfJson(shape, json, pointer)) as JsonObject;
+  const normal = toBinaryJson(shape, valueOfJson(shape, json, pointer)) as JsonRecord;
   return encodeValue(installedPayload, normal, pointer);
 }
 

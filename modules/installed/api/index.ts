@@ -1,6 +1,6 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import type { ModuleApi } from '../../../node/module.ts';
-import { BUNDLE_FOLDER, hostIn } from '../bundle/folder.ts';
+import { hostIn } from '../bundle/folder.ts';
 import { type Installations, startInstallations } from './installations.ts';
 import { installedKinds } from './kinds.ts';
 import { queryMethod } from './query.ts';
@@ -12,7 +12,6 @@ export const installedApi: ModuleApi = {
   name,
   rulesIn: home =>
     ledgerModule({ name, uses: [], operations: [], state: {}, events: {}, refusals: {}, host: hostIn(home) }),
-  codeFolder: BUNDLE_FOLDER,
   kindsOf: installedKinds,
   start: startInstallations,
   methods({ chain, state, node, services }) {

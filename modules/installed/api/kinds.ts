@@ -1,4 +1,5 @@
 /** Tells subscriptions which kinds an installed module has, has had, or is scheduled to have. */
+import { kindsIn } from '../../../client/reading/event-filter.ts';
 import { moduleVersions, scheduledModules } from '../../../ledger/system/validators/module-change.ts';
 import type { ModuleApi } from '../../../node/module.ts';
 import type { Installations } from './installations.ts';
@@ -6,12 +7,10 @@ import type { Installations } from './installations.ts';
 export const installedKinds: NonNullable<ModuleApi['kindsOf']> = ({ state, services }, module, what) => {
   const view = state.newest();
   const scheduled = scheduledModules.get(view)?.filter(({ name }) => name === module) ?? [];
-  const kinds = new Set<string>();
-  for (const { hash } of [...(moduleVersions.get(view, module) ?? []), ...scheduled]) {
-    const declared = (services.get('installed') as Installations).find(hash)?.declarations;
-    if (declared === undefined) return null;
-    const own = what === 'event' ? Object.keys(declared.events) : declared.operations.map(({ kind }) => kind);
-    for (const kind of own) kinds.add(kind);
-  }
-  return [...kinds];
+  const installations = services.get('installed') as Installations;
+  const versions = [...(moduleVersions.get(view, module) ?? []), ...scheduled];
+  return kindsIn(
+    versions.map(({ hash }) => installations.find(hash)?.declarations ?? null),
+    what,
+  );
 };

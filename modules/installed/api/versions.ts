@@ -56,7 +56,7 @@ export function versionMethods({ state, node, installations }: Ports): Method[] 
     version,
     hash,
     from,
-    isInstalled: installations().find(hash) !== null,
+    isInstalled: installations().has(hash),
   });
 
   function present(view: StateVersion, name: string): ValueOf<typeof moduleObject> {
@@ -99,12 +99,7 @@ export function versionMethods({ state, node, installations }: Ports): Method[] 
       handler({ name }) {
         const view = state.newest();
         if (!namesIn(view).includes(name)) return err(unknownModule(view, name));
-        const versions = (moduleVersions.get(view, name) ?? []).map(({ hash, from }, i) => ({
-          version: i + 1,
-          hash,
-          from,
-          isInstalled: installations().has(hash),
-        }));
+        const versions = (moduleVersions.get(view, name) ?? []).map((each, i) => presentVersion(each, i + 1));
         return ok({ ...present(view, name), versions });
       },
     }),

@@ -1,15 +1,13 @@
 /** The bundles that the operator of a node has installed: `modules/HASH.js` in its home. */
 import { existsSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { sha256Hex } from '#crypto';
-import { type ModuleHost, type ModuleVersion, notInstalled } from '../../../ledger/module/installed.ts';
+import { codeFileOf, type ModuleHost, type ModuleVersion, notInstalled } from '../../../ledger/module/installed.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { type LoadedModule, loadBundle } from '../realm/load.ts';
 
-export const BUNDLE_FOLDER = 'modules';
-
-export const bundleFile = (home: string, hash: Hash): string => join(resolve(home), BUNDLE_FOLDER, `${hash}.js`);
+export const bundleFile = (home: string, hash: Hash): string => resolve(home, codeFileOf(hash));
 
 /** Returns null if the file is missing. Throws MODULE_CHANGED if it does not have the hash in its name. */
 export function readInstalled(home: string, hash: Hash): string | null {
@@ -20,7 +18,7 @@ export function readInstalled(home: string, hash: Hash): string | null {
   throw new FaultError({
     code: 'MODULE_CHANGED',
     // Clients can get this message, so it does not say where the home is.
-    message: `${BUNDLE_FOLDER}/${hash}.js in the node's home was changed after it was installed: its hash is now ${sha256Hex(bytes)}`,
+    message: `${codeFileOf(hash)} in the node's home was changed after it was installed: its hash is now ${sha256Hex(bytes)}`,
     hint: `install the original again with quorate module install, and start the node; quorate module get ${hash} fetches it from another node`,
     data: { hash },
   });

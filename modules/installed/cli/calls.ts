@@ -29,7 +29,7 @@ import { utf8 } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { jsonErrorText, parseJson } from '../../../ledger/types/json.ts';
-import { isJsonObject, type JsonObject } from '../../../ledger/types/json-value.ts';
+import { isJsonRecord, type JsonRecord } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
@@ -41,12 +41,12 @@ const JSON_HELP = paragraph(
 );
 
 /** Unlike `JSON.parse`, the ledger's parser refuses a field that stands twice. */
-function objectIn(argument: string): JsonObject {
+function objectIn(argument: string): JsonRecord {
   const text = argument.startsWith('@') ? readText(argument.slice(1)) : argument;
   const bytes = utf8(text);
   const checked = parseJson(bytes, bytes.length);
   const json = checked.ok ? JSON.parse(text) : null;
-  if (isJsonObject(json)) return json;
+  if (isJsonRecord(json)) return json;
   const problem = checked.ok ? 'it is no object' : jsonErrorText(checked.error, bytes);
   throw usageError(
     `the JSON is not valid: ${problem}`,
@@ -88,16 +88,16 @@ function withAddresses(context: Context, shape: Shape | undefined, json: unknown
   if (shape?.type === 'address' && typeof json === 'string') return resolveAddress(context, json);
   if (shape?.type === 'option') return withAddresses(context, shape.item, json);
   if (shape?.type === 'list' && Array.isArray(json)) return json.map(item => withAddresses(context, shape.item, item));
-  if (shape?.type === 'union' && isJsonObject(json))
+  if (shape?.type === 'union' && isJsonRecord(json))
     return withAddresses(context, shape.variants[String(json.type)]?.shape, json);
-  if (shape?.type !== 'struct' || !isJsonObject(json)) return json;
+  if (shape?.type !== 'struct' || !isJsonRecord(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([name, field]) => [name, withAddresses(context, shape.fields[name], field)]),
   );
 }
 
 /** Returns the value that the JSON stands for. Throws USAGE. */
-function checked(context: Context, name: string, shape: Shape, json: JsonObject): unknown {
+function checked(context: Context, name: string, shape: Shape, json: JsonRecord): unknown {
   try {
     return fromJson(shape, withAddresses(context, shape, json));
   } catch (error) {
@@ -119,7 +119,7 @@ async function operationOf(context: SigningContext, kind: string, argument = '{}
         kind,
         operations.map(each => each.kind),
       );
-    json = toBinaryJson(declared.payload, checked(context, kind, declared.payload, json)) as JsonObject;
+    json = toBinaryJson(declared.payload, checked(context, kind, declared.payload, json)) as JsonRecord;
   }
   try {
     return [{ kind, payload: encode(installedPayload, json) }];

@@ -11,7 +11,7 @@ import {
   warning,
 } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
-import type { ModuleVersion } from '../../../ledger/module/installed.ts';
+import { installHint, isModuleFault, type ModuleVersion } from '../../../ledger/module/installed.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { bundleFile, readInstalled } from '../bundle/folder.ts';
 import { loadBundle } from '../realm/load.ts';
@@ -48,9 +48,7 @@ const MEANINGS: Readonly<Record<Standing, Meaning>> = {
 
 /** Reads the file, as the next start would: a running node has its copy in memory. Null if nothing is wrong. */
 function problemOf(home: string, { name, hash }: ModuleVersion): Fault | null {
-  const hint =
-    `get the bundle from another member, or with quorate module get ${hash} --out ${name}.js --rpc OTHER-NODE; ` +
-    `read it, and run quorate module install ${name}.js --home ${quoted(home)}`;
+  const hint = installHint(name, hash, quoted(home));
   try {
     const bundle = readInstalled(home, hash);
     if (bundle === null)
@@ -94,7 +92,7 @@ function merged(own: readonly Need[] | null, others: readonly Need[]): Wanted[] 
 
 /** The block that admitted it need not be final on the node, as under proof of work. */
 function stoppedFor(fault: Fault | null): Wanted[] {
-  if (fault?.code.startsWith('MODULE_') !== true || fault.data?.from === undefined) return [];
+  if (fault === null || !isModuleFault(fault) || fault.data?.from === undefined) return [];
   return [{ ...(fault.data as unknown as ModuleVersion), standing: 'running' }];
 }
 

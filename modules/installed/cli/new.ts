@@ -1,10 +1,9 @@
 /** `quorate module new`: a project that needs no registry, because it links to the package that has created it. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { contextOf, listDirectory, moduleFolder, usageError } from '../../../cli/module.ts';
+import { contextOf, createDirectory, moduleFolder, usageError } from '../../../cli/module.ts';
 import { isModuleName, MODULE_NAME_FORM } from '../../../ledger/module/installed.ts';
-import { FaultError } from '../../../ledger/types/errors.ts';
 
 const PACKAGE = resolve(moduleFolder('..'));
 const TEMPLATES = ['module.ts', 'module.test.ts', 'README.md'];
@@ -52,37 +51,17 @@ function writeProject(folder: string, name: string): void {
   write('.gitignore', 'node_modules\n');
 }
 
-function create(name: string, out: string): void {
-  if (!isModuleName(name))
-    throw usageError(`a module cannot be named ${JSON.stringify(name)}`, `its name has ${MODULE_NAME_FORM}`);
-  const folder = resolve(out);
-  if (listDirectory(folder).length > 0)
-    throw new FaultError({
-      code: 'FOLDER_EXISTS',
-      message: `${out} exists, and is not empty`,
-      hint: 'choose another name, or another folder with --out',
-    });
-  // A project that is only half written would block the next attempt.
-  const draft = `${folder}.${process.pid}.draft`;
-  try {
-    mkdirSync(dirname(folder), { recursive: true });
-    writeProject(draft, name);
-    if (existsSync(folder)) for (const file of listDirectory(draft)) renameSync(join(draft, file), join(folder, file));
-    else renameSync(draft, folder);
-  } finally {
-    rmSync(draft, { recursive: true, force: true });
-  }
-}
-
 export function registerNew(group: Command): void {
   group
     .command('new <name>')
     .description('create the project of a module, with an operation, a query and their tests')
     .option('--out <dir>', 'its folder (default: its name)')
     .addHelpText('after', '\nExample:\n  quorate module new counter')
-    .action((name: string, { out = name }: { readonly out?: string }, command: Command) => {
+    .action(async (name: string, { out = name }: { readonly out?: string }, command: Command) => {
       const { output } = contextOf(command);
-      create(name, out);
+      if (!isModuleName(name))
+        throw usageError(`a module cannot be named ${JSON.stringify(name)}`, `its name has ${MODULE_NAME_FORM}`);
+      await createDirectory(out, 'FOLDER_EXISTS', draft => writeProject(draft, name));
       if (!existsSync(join(PACKAGE, 'lib')))
         output.warn(`its tests need the client library, which this checkout lacks: run npm run prepare in ${PACKAGE}`);
       output.answer(

@@ -9,7 +9,7 @@ import { fromJson, Mismatch, toBinaryJson } from '../../../ledger/module/json.ts
 import type { EventAttributes } from '../../../ledger/module/module.ts';
 import { type Codec, encode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import type { JsonObject } from '../../../ledger/types/json-value.ts';
+import type { JsonRecord } from '../../../ledger/types/json-value.ts';
 import { shapeOf } from '../../../ledger/types/shape.ts';
 import type { Signers } from '../rules/signers.ts';
 
@@ -42,7 +42,7 @@ function asPayload<P>(schema: Codec<P>): Codec<P> {
     write(writer, value) {
       // Only the codec knows all its conditions.
       encode(schema, value);
-      installedPayload.write(writer, toBinaryJson(shape, value) as JsonObject);
+      installedPayload.write(writer, toBinaryJson(shape, value) as JsonRecord);
     },
     read(reader) {
       try {

@@ -1,7 +1,13 @@
 /** Whether a version of a module can follow another without losing, or misreading, what that has stored. */
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
-import { type Declarations, type DeclaredEntry, type DeclaredTable, prefixOf } from '../rules/declarations.ts';
+import {
+  columnsOf,
+  type Declarations,
+  type DeclaredEntry,
+  type DeclaredTable,
+  prefixOf,
+} from '../rules/declarations.ts';
 
 const limitOf = (shape: Shape): number => ('max' in shape ? shape.max : 'bytesMax' in shape ? shape.bytesMax : 0);
 
@@ -9,6 +15,7 @@ const limitOf = (shape: Shape): number => ('max' in shape ? shape.max : 'bytesMa
 function canRead(read: Shape, written: Shape): boolean {
   if (read.type === 'option') return canRead(read.item, written.type === 'option' ? written.item : written);
   if (read.type !== written.type || read.meaning !== written.meaning || limitOf(read) < limitOf(written)) return false;
+  if (read.isPositive && !written.isPositive) return false;
   if (read.type === 'list' && written.type === 'list') return canRead(read.item, written.item);
   if (read.type === 'oneOf' && written.type === 'oneOf')
     return written.values.every(value => read.values.includes(value));
@@ -39,9 +46,6 @@ function entryProblem(before: DeclaredEntry, next: Declarations): string | null 
     ? `the type of ${now.key} has changed; append migration(OLD_TYPE, convert) to its migrations`
     : `migration ${wrong + 1} of ${now.key} does not read the type that was stored`;
 }
-
-const columnsOf = (table: DeclaredTable, { events }: Declarations): Readonly<Record<string, string>> =>
-  Object.assign({}, ...table.events.map(kind => events[kind]));
 
 /** An export fills a table again from all events since block 1, by the latest declaration. */
 function tableProblem(before: DeclaredTable, earlier: Declarations, next: Declarations): string | null {

@@ -16,7 +16,7 @@ import {
   section,
 } from '../../../explorer/module.ts';
 import { isOfInstalledModule, moduleNameOf } from '../../../ledger/module/installed.ts';
-import type { JsonObject } from '../../../ledger/types/json-value.ts';
+import type { JsonRecord } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import { signedKind } from '../rules/signers.ts';
 import { installationsPart, POLLS_MAX } from './installations.ts';
@@ -45,7 +45,7 @@ export const awaitsSigners = ({ kind, attributes }: ReceiptEvent): boolean =>
 export const describeOperation: NonNullable<ModulePages['describe']> = kind => {
   if (!isOfInstalledModule(kind)) return null;
   const module = moduleNameOf(kind);
-  return described<JsonObject>(
+  return described<JsonRecord>(
     () => html`Operation ${kind.slice(module.length + 1)} of the module ${moduleLink(module)}`,
     {
       async facts(payload, { call, names, height = null }) {

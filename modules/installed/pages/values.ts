@@ -15,7 +15,7 @@ import {
   tokenLink,
 } from '../../../explorer/module.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
-import { isJsonObject, type JsonObject, type JsonValue } from '../../../ledger/types/json-value.ts';
+import { isJsonRecord, type JsonRecord, type JsonValue } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import { parseRfc3339 } from '../../../ledger/types/timestamp.ts';
 
@@ -36,7 +36,7 @@ function textPart(text: string, meaning: string | undefined, names: Names): Part
   return meaning === 'hash' ? html`<code>${shown}</code>` : html`<bdi>${shown}</bdi>`;
 }
 
-function fieldShapes(shape: Shape | undefined, { type }: JsonObject): Readonly<Record<string, Shape>> {
+function fieldShapes(shape: Shape | undefined, { type }: JsonRecord): Readonly<Record<string, Shape>> {
   if (shape?.type === 'struct') return shape.fields;
   const isVariant = shape?.type === 'union' && typeof type === 'string' && Object.hasOwn(shape.variants, type);
   return isVariant ? fieldShapes(shape.variants[type]!.shape, {}) : {};
@@ -48,7 +48,7 @@ function nestedPart(json: JsonValue, shape: Shape | undefined, names: Names): Pa
   if (typeof json === 'boolean') return json ? 'yes' : 'no';
   if (typeof json === 'number') return json;
   if (typeof json === 'string') return textPart(json, shape?.meaning ?? shape?.type, names);
-  if (isJsonObject(json))
+  if (isJsonRecord(json))
     return fieldFacts(json, shape, names).map(([name, value]) => html`<div><small>${name}</small> ${value}</div>`);
   const item = shape?.type === 'list' ? shape.item : undefined;
   return foldedList(json as readonly JsonValue[], each => nestedPart(each, item, names)) ?? 'none';
@@ -61,7 +61,7 @@ export function valuePart(json: JsonValue, shape: Shape | undefined, names: Name
   return html`<code>${short(text, JSON_LENGTH_MAX)}</code> <small>the first ${JSON_LENGTH_MAX} of ${text.length} characters</small>`;
 }
 
-export function fieldFacts(json: JsonObject, shape: Shape | undefined, names: Names): readonly Fact[] {
+export function fieldFacts(json: JsonRecord, shape: Shape | undefined, names: Names): readonly Fact[] {
   const shapes = fieldShapes(shape, json);
   return Object.entries(json).map(([name, field]) => [fieldName(name), valuePart(field, shapes[name], names)]);
 }

@@ -4,6 +4,7 @@ import { COMMON_REFUSALS, type EventAttributes, INSTALLED_REFUSALS } from '../..
 import { isFieldName, NESTING_MAX } from '../../../ledger/types/json-value.ts';
 import { ATTRIBUTES_MAX } from '../../../ledger/types/receipt.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
+import { ATTRIBUTE_FORMS } from '../rules/attributes.ts';
 import {
   type Declarations,
   type DeclaredEntry,
@@ -15,7 +16,6 @@ import {
 } from '../rules/declarations.ts';
 import { SIGNED_ATTRIBUTES, signedKind } from '../rules/signers.ts';
 import { partsIn } from './entries.ts';
-import { ATTRIBUTE_FORMS } from './events.ts';
 import type { Untyped } from './intrinsics.ts';
 import { charge } from './meter.ts';
 import { shapeIn } from './types.ts';

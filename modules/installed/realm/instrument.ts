@@ -30,7 +30,10 @@ const PATTERN = `${RESERVED}pattern`;
 const IMPORTS = `${RESERVED}imports`;
 const ENTERED = `${RESERVED}entered`;
 const DEFAULT = `${RESERVED}default`;
-export const PARAMETERS: readonly string[] = [PROBES, PATTERN, ...Object.keys(GLOBALS)];
+const GIVEN = `${RESERVED}globals`;
+export const PARAMETERS: readonly string[] = [PROBES, PATTERN, GIVEN];
+/** They outlive a run, so they must be constants. */
+const BIND_GLOBALS = `const { ${Object.keys(GLOBALS).join(', ')} } = ${GIVEN};`;
 
 const isLoop = (node: AnyNode): boolean => /^(For|While|DoWhile)/.test(node.type);
 
@@ -81,7 +84,7 @@ class Instrumenter {
     const exported = [...this.#exports].map(([name, value]) => `${JSON.stringify(name)}: ${value}`).join(', ');
     const body = this.#counted(program, `${this.#bindings.join('')}${code}\n;return { ${exported} };`);
     return {
-      body: `'use strict'; return ${IMPORTS} => { ${body} };`,
+      body: `'use strict'; ${BIND_GLOBALS} return ${IMPORTS} => { ${body} };`,
       imports: this.#imports,
       exports: [...this.#exports.keys()],
     };

@@ -8,6 +8,8 @@ import { assignedBy, restsOf } from './syntax.ts';
 export const RESERVED = '$$';
 
 const ASYNC = 'async code: rules are synchronous, and have no I/O';
+export const GLOBAL_VARIABLE =
+  'a global variable: a module keeps nothing between transactions, so store the value in an entry';
 const CLASSES = 'classes and `this`: use functions and plain objects';
 
 /** Anything else is refused, also what a later version of JavaScript adds. */
@@ -77,7 +79,7 @@ export function refusalOf(node: AnyNode, parent: AnyNode | null): string | null 
     case 'VariableDeclaration':
       if (node.kind !== 'const' && node.kind !== 'let') return `\`${node.kind}\` or \`enum\`: use const, let or oneOf`;
       return node.kind === 'let' && (parent?.type === 'Program' || parent?.type === 'ExportNamedDeclaration')
-        ? 'a global variable: a module keeps nothing between transactions, so store the value in an entry'
+        ? GLOBAL_VARIABLE
         : null;
     case 'Property':
       if (node.kind !== 'init') return 'getters and setters: use functions';

@@ -33,7 +33,7 @@ const contract: Compiled = {
 function compile(path: string, body: string): Compiled['run'] {
   try {
     const create = compileFunction(body, [...PARAMETERS], { parsingContext: context, filename: FILE_SCHEME + path });
-    return create(probes, patternOf, ...Object.values(GLOBALS));
+    return create(probes, patternOf, GLOBALS);
   } catch (error) {
     throw invalidModule(`${path}: ${(error as Error).message}`);
   }

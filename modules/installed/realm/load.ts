@@ -7,7 +7,7 @@ import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { err, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
-import type { JsonObject, JsonValue } from '../../../ledger/types/json-value.ts';
+import type { JsonRecord, JsonValue } from '../../../ledger/types/json-value.ts';
 import { hashOf, invalidModule, readBundle } from '../bundle/format.ts';
 import type { Declarations } from '../rules/declarations.ts';
 import { sign } from '../rules/signers.ts';
@@ -112,7 +112,7 @@ export function loadBundle(bundle: string): LoadedModule {
   const declarations = declarationsOf(evaluate, imported);
   const places = new Map(declarations.operations.map(({ kind }, at) => [kind, at]));
 
-  function apply(context: Context, kind: string, json: JsonObject): Outcome {
+  function apply(context: Context, kind: string, json: JsonRecord): Outcome {
     const at = places.get(kind);
     if (at === undefined) return refuse('NO_SUCH_OPERATION', kind);
     return withModule(evaluate, context.state, module => {

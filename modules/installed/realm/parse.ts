@@ -2,8 +2,8 @@
 import { type AnyNode, type Identifier, parse } from 'acorn';
 import { invalidModule } from '../bundle/format.ts';
 import { CONSTRUCTORS, GLOBALS } from './intrinsics.ts';
-import { missingGlobal, refusalOf } from './language.ts';
-import { childrenOf, declaredBy, lineOf } from './syntax.ts';
+import { GLOBAL_VARIABLE, missingGlobal, refusalOf } from './language.ts';
+import { assignedBy, childrenOf, declaredBy, lineOf } from './syntax.ts';
 
 /** V8 compiles a function when it is first called, on the stack that is left then. */
 const NESTING_MAX = 200;
@@ -24,8 +24,10 @@ function parsed(path: string, source: string): AnyNode {
 }
 
 /** Returns what is refused about a variable that the file does not declare; null if nothing. */
-function globalRefusal({ name }: Identifier, parent: AnyNode): string | null {
+function globalRefusal(node: Identifier, parent: AnyNode): string | null {
+  const { name } = node;
   if (!Object.hasOwn(GLOBALS, name)) return missingGlobal(name);
+  if (assignedBy(parent).includes(node)) return GLOBAL_VARIABLE;
   if (parent.type !== 'MemberExpression' || parent.computed) return null;
   const field = (parent.property as Identifier).name;
   return Object.hasOwn(GLOBALS[name] as object, field) ? null : missingGlobal(`${name}.${field}`);

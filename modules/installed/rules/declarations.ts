@@ -51,6 +51,12 @@ export interface DeclaredTable {
   readonly deletedBy: readonly string[];
 }
 
+/** By the name of each, its type. */
+export const columnsOf = (
+  table: DeclaredTable,
+  { events }: { readonly events: Readonly<Record<string, object>> },
+): Readonly<Record<string, string>> => Object.assign({}, ...table.events.map(kind => events[kind]));
+
 /** What all keys of a form begin with. */
 export const prefixOf = (form: string): string => (form.includes('<') ? form.slice(0, form.indexOf('<')) : form);
 

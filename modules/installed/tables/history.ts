@@ -4,14 +4,15 @@ import type { ModuleDeclarations } from '../../../client/api.ts';
 import type { Table } from '../../../client/module-tables.ts';
 import type { DeclaredVersion } from '../../../client/reading/declarations.ts';
 import { compareText, utf8 } from '../../../ledger/types/bytes.ts';
+import { columnsOf } from '../rules/declarations.ts';
 import type { Layout } from './rows.ts';
 
 /** So that it is a safe integer. */
 const VERSION_DIGITS = 13;
 
-export function layoutIn({ tables, events }: ModuleDeclarations, name: string): Layout | null {
-  const table = tables.find(each => each.name === name);
-  return table === undefined ? null : { ...table, types: Object.assign({}, ...table.events.map(kind => events[kind])) };
+export function layoutIn(declarations: ModuleDeclarations, name: string): Layout | null {
+  const table = declarations.tables.find(each => each.name === name);
+  return table === undefined ? null : { ...table, types: columnsOf(table, declarations) };
 }
 
 /** It needs no earlier bundle, so it is the same whichever node is asked. */

@@ -4,6 +4,7 @@ import type { ReceiptEvent } from '../../../client/api.ts';
 import { type Column, type ColumnType, PLACE, type Row, type Table } from '../../../client/module-tables.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
+import { ATTRIBUTE_FORMS } from '../rules/attributes.ts';
 import type { DeclaredTable } from '../rules/declarations.ts';
 import { columnName } from './names.ts';
 
@@ -24,18 +25,13 @@ const EVENT_PLACE = { ...PLACE, event_index: ['integer', 'The place of the event
 /** The attributes of a key cannot be the primary one: they can be empty, or too long for an index. */
 const KEY = '_key';
 
-/** The end of the year 9999. */
-const TIME_MAX = 253_402_300_799_999;
-
 /** Before its event was part of the table, an attribute may have had another type. Such a value is none of this one. */
 function cellOf(type: ColumnType, text: string): Row[string] {
   if (text === '') return null;
   if (type === 'text') return text;
-  if (!/^(0|[1-9]\d{0,38})$/.test(text)) return null;
-  if (type === 'amount') return BigInt(text);
-  const number = Number(text);
-  if (type === 'time') return number <= TIME_MAX ? formatTimestamp(number) : null;
-  return Number.isSafeInteger(number) ? number : null;
+  if (type === 'amount') return ATTRIBUTE_FORMS.amount!(text) ? BigInt(text) : null;
+  if (type === 'time') return ATTRIBUTE_FORMS.time!(text) ? formatTimestamp(Number(text)) : null;
+  return ATTRIBUTE_FORMS.number!(text) ? Number(text) : null;
 }
 
 export function rowsOf({ key, events, deletedBy, types }: Layout): Pick<Table, 'columns' | 'key' | 'onTransaction'> {

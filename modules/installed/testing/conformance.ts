@@ -4,14 +4,14 @@
  */
 import { installedPayload } from '../../../ledger/module/installed.ts';
 import { encode } from '../../../ledger/types/codec.ts';
-import type { JsonObject, JsonValue } from '../../../ledger/types/json-value.ts';
+import type { JsonRecord, JsonValue } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
-import { formatTime } from '../../../ledger/types/timestamp.ts';
+import { DAY_MS, formatTime } from '../../../ledger/types/timestamp.ts';
 import { invalidModule } from '../bundle/format.ts';
 import type { LoadedModule } from '../realm/load.ts';
 import { MemoryLedger, type TestMember } from './ledger.ts';
 
-const YEAR_MS = 365 * 24 * 60 * 60 * 1_000;
+const YEAR_MS = 365 * DAY_MS;
 /** Nested lists would otherwise make a payload of any size. */
 const LIST_DEPTH_MAX = 3;
 
@@ -47,7 +47,7 @@ function sampleOf(shape: Shape, round: number, ledger: MemoryLedger, lists = 0):
       return Object.fromEntries(Object.entries(shape.fields).map(([name, field]) => [name, inner(field)]));
     case 'union': {
       const [type, variant] = pick(Object.entries(shape.variants));
-      return { type, ...(inner(variant.shape) as JsonObject) };
+      return { type, ...(inner(variant.shape) as JsonRecord) };
     }
     default:
       return pick((shape as { readonly values: readonly JsonValue[] }).values);
@@ -86,7 +86,7 @@ export function checkConformance(module: LoadedModule): number {
 
   function send(round: number, member: TestMember): void {
     for (const { kind, payload } of operations) {
-      const input = sampleOf(payload, round, ledger) as JsonObject;
+      const input = sampleOf(payload, round, ledger) as JsonRecord;
       const { code, failure } = ledger.send(member, { kind, payload: encode(installedPayload, input) });
       runs++;
       if (failure !== null || code === 'TOO_MUCH_WORK') refuse(kind, input, failure ?? ENDLESS);

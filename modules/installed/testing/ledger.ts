@@ -1,4 +1,5 @@
 /** A ledger in memory. It executes blocks with the code of a node, and leaves out signatures, consensus and the disk. */
+
 import { publicKeyOf, sha256 } from '#crypto';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Rules } from '../../../ledger/admission.ts';
@@ -9,6 +10,7 @@ import { BlockExecution } from '../../../ledger/execute.ts';
 import { genesisBlock } from '../../../ledger/genesis/block.ts';
 import { parseGenesis } from '../../../ledger/genesis/file.ts';
 import { type Genesis, rulesOf } from '../../../ledger/genesis/genesis.ts';
+import { moduleNameOf } from '../../../ledger/module/installed.ts';
 import { fromJson, toJson } from '../../../ledger/module/json.ts';
 import { ROLES } from '../../../ledger/module/operation.ts';
 import { nextState } from '../../../ledger/next-state.ts';
@@ -162,7 +164,7 @@ export class MemoryLedger {
   }
 
   queryJson(name: string, params: JsonValue): Result<JsonValue, QueryFailure> {
-    const module = this.#running(name.split('.')[0]!);
+    const module = this.#running(moduleNameOf(name));
     if (!module?.declarations.queries.some(query => query.name === name))
       throw new FaultError({
         code: 'NOT_FOUND',

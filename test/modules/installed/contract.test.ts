@@ -331,6 +331,12 @@ describe('an upgrade', () => {
   const TABLE = { tables: "made: { events: ['shop.made'] }" };
   it.each([
     ['a changed type', version(EUROS, 'null'), version(CENTS, 'null'), 'append migration'],
+    [
+      'an amount that can no longer be zero',
+      version('amount', 'null'),
+      version('positiveAmount', 'null'),
+      'append migration',
+    ],
     ['a lower limit', version('text(9)', 'null'), version('text(8)', 'null'), 'append migration'],
     [
       'a migration from another type',

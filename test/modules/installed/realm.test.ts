@@ -81,9 +81,12 @@ describe('the language', () => {
     expect(() => load(statement)).toThrow(reason);
   });
 
-  it.each(['let n = 0;', 'export let n = 0;'])('refuses the global variable of %s', statement => {
-    expect(() => load(statement)).toThrow('a module keeps nothing between transactions');
-  });
+  it.each(['let n = 0;', 'export let n = 0;', 'Boolean = 1;', 'const f = () => Math++;'])(
+    'refuses the global variable of %s',
+    statement => {
+      expect(() => load(statement)).toThrow('a module keeps nothing between transactions');
+    },
+  );
 });
 
 describe('a run', () => {
@@ -106,6 +109,8 @@ describe('a run', () => {
     ['null.x;', 'Cannot read'],
     ['Math.abs.count = 1;', 'not extensible'],
     ['[].map.count = 1;', 'not extensible'],
+    ['[Boolean] = [1];', 'constant'],
+    ['(String => String)(); String = 1;', 'constant'],
     ['done.count = 1;', 'not extensible'],
     ['amount.count = 1;', 'not extensible'],
     ["[]['constr' + 'uctor'](1e8);", 'constructor'],
