@@ -1310,6 +1310,15 @@ export interface InstalledModule {
   readonly declarations: ModuleDeclarations | null;
 }
 
+/** What a migration of an entry returns for a made-up value, or its key function for a list of parts. */
+export interface ModuleExample {
+  readonly entry: string;
+  /** From 0; null for the key function. */
+  readonly migration: number | null;
+  readonly input: unknown;
+  readonly output: unknown;
+}
+
 /** What a validator says about a bundle. */
 export interface ModuleInstallation {
   readonly key: string;
@@ -2718,6 +2727,8 @@ export interface Methods {
       /** Its text. Compare the SHA-256 of its UTF-8 with `hash`. */
       readonly bundle: string;
       readonly declarations: ModuleDeclarations;
+      /** The next version has to give the same. */
+      readonly examples: readonly ModuleExample[];
     }
   >;
   /**

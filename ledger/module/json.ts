@@ -191,6 +191,16 @@ export function leafOf(shape: Shape, json: unknown): unknown {
   }
 }
 
+/**
+ * Like {@link leafOf}, for what somebody is about to send. Hex can be valid base64 too, and the transaction would then
+ * fail after it has published those bytes.
+ */
+export function typedLeafOf(shape: Shape, json: unknown): unknown {
+  if (shape.type === 'bytes' && typeof json === 'string' && /^0x[\da-f]{16,}$/i.test(json))
+    mustBe('in base64, not in hex', 'convert it; quorate collection disclosure prints base64 with --base64');
+  return leafOf(shape, json);
+}
+
 /** The inverse of {@link toJson} and {@link toBinaryJson}. Throws a {@link Mismatch}. */
 export function fromJson(shape: Shape, json: unknown, builder: Builder = PLAIN): unknown {
   if (shape.type === 'option')

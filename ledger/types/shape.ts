@@ -38,7 +38,12 @@ export interface Variant {
   readonly shape: Shape;
 }
 
-export type Shape = Encoding & { readonly meaning?: Meaning; readonly isPositive?: true };
+export type Shape = Encoding & {
+  readonly meaning?: Meaning;
+  readonly isPositive?: true;
+  /** Set if an installed module accepts only some texts, which it describes like this. */
+  readonly form?: string;
+};
 
 const CUSTOM: Shape = { type: 'custom' };
 

@@ -22,19 +22,17 @@ function withoutLines(list: string, folders: readonly string[]): string {
   );
 }
 
-const INSTALLED = 'modules/installed';
 const DEMO = ['cli/demo', 'cli/commands/demo.ts'];
 const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', ...DEMO];
 
 test.each([
-  ['collections', ['modules/collections', INSTALLED, ...EVM]],
+  ['collections', ['modules/collections', ...DEMO]],
   ['coordination', ['modules/coordination']],
   ['evm', EVM],
-  ['supply', ['modules/supply', INSTALLED, ...EVM]],
+  ['supply', ['modules/supply', ...EVM]],
   ['commit', ['modules/commit']],
   ['deals', ['modules/deals', 'modules/commit']],
-  ['kv', ['modules/kv', 'modules/coordination', INSTALLED]],
-  ['installed modules', [INSTALLED]],
+  ['kv', ['modules/kv', 'modules/coordination']],
 ])('the sources do without %s', (_, removed) => {
   const copy = temporaryDirectory();
   for (const path of [...SOURCES, 'package.json', 'tsconfig.json'])

@@ -3,12 +3,12 @@ import { installedPayload } from '../../../ledger/module/installed.ts';
 import {
   type Builder,
   fromJson,
-  leafOf,
   Mismatch,
   mustBe,
   PLAIN,
   pointerTo,
   toBinaryJson,
+  typedLeafOf,
 } from '../../../ledger/module/json.ts';
 import { InvariantError } from '../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
@@ -19,7 +19,7 @@ import { hasRightChecksum } from '../../../modules/evm/cli/abi.ts';
 import { invalidAt } from '../server/problem.ts';
 
 function checkedLeaf(shape: Shape, json: unknown): unknown {
-  const value = leafOf(shape, json);
+  const value = typedLeafOf(shape, json);
   if (shape.type === 'fixed' && shape.isPrefixedHex && shape.length === 20 && !hasRightChecksum(json as string))
     mustBe('an address with a right checksum', 'copy it again');
   return value;

@@ -88,3 +88,14 @@ export const moduleObject = named(
     ),
   }),
 );
+
+export const exampleObject = named(
+  'ModuleExample',
+  'What a migration of an entry returns for a made-up value, or its key function for a list of parts.',
+  v.object({
+    entry: textLike('shop/price/<id>'),
+    migration: note('From 0; null for the key function.', nullable(countNumber)),
+    input: showing(['Part 1'], v.unknown()),
+    output: showing('shop/price/Part 1', v.unknown()),
+  }),
+);

@@ -30,7 +30,7 @@ import {
 } from '../../../node/module.ts';
 import { moduleFault } from './errors.ts';
 import type { Installations } from './installations.ts';
-import { declarationsObject, moduleNameText, moduleObject, versionObject } from './schemas.ts';
+import { declarationsObject, exampleObject, moduleNameText, moduleObject, versionObject } from './schemas.ts';
 
 const POLL_COST = 20;
 
@@ -110,11 +110,13 @@ export function versionMethods({ state, node, installations }: Ports): Method[] 
       result: v.object({
         bundle: note('Its text. Compare the SHA-256 of its UTF-8 with `hash`.', textLike('// Quorate module bundle…')),
         declarations: declarationsObject,
+        examples: note('The next version has to give the same.', v.array(exampleObject)),
       }),
       errors: ['MODULE_NOT_INSTALLED'],
       handler({ hash }) {
         const found = installations().find(hash as Hash);
-        return found === null ? err(lacking(hash)) : ok({ bundle: found.bundle, declarations: found.declarations });
+        if (found === null) return err(lacking(hash));
+        return ok({ bundle: found.bundle, declarations: found.declarations, examples: found.examples() });
       },
     }),
     method({

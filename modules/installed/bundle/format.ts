@@ -28,6 +28,8 @@ export const invalidModule = (
 /** Editors and git change the line ends of a file, and that must not change its hash. */
 export const withUnixLines = (text: string): string => text.replaceAll('\r\n', '\n');
 
+export const isBundleOrEmpty = (text: string): boolean => text === '' || text.startsWith(HEAD.trim());
+
 /** What `sha256sum` prints for its file. */
 export const hashOf = (bundle: string): Hash => sha256Hex(utf8(bundle));
 
@@ -51,6 +53,7 @@ function checkFile({ path, source }: SourceFile): void {
   const found = MISLEADING.exec(source) ?? FILE_HEAD.exec(source);
   if (found === null) return;
   const line = source.slice(0, found.index).split('\n').length;
+  if (found[0] === '\ufffd') throw invalidModule(`${path}:${line}: a character is not UTF-8`, 'save the file in UTF-8');
   const what =
     found.length > 1
       ? 'a line that begins a file'

@@ -1,5 +1,5 @@
 /** The commands that make, fetch and install the files of bundles. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import {
@@ -9,6 +9,7 @@ import {
   nodesAt,
   paragraph,
   parseHash,
+  readLossyText,
   readText,
   usageError,
   writeOutputFile,
@@ -18,7 +19,7 @@ import { utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { type Hash, isHash } from '../../../ledger/types/ids.ts';
 import { bundleFile } from '../bundle/folder.ts';
-import { hashOf, withUnixLines } from '../bundle/format.ts';
+import { hashOf, isBundleOrEmpty, withUnixLines } from '../bundle/format.ts';
 import { packFolder } from '../bundle/pack.ts';
 import { type LoadedModule, loadBundle } from '../realm/load.ts';
 import { checkConformance } from '../testing/conformance.ts';
@@ -31,14 +32,20 @@ export const readModule = (file: string): LoadedModule => loadBundle(withUnixLin
 
 const counted = (count: number, one: string, many: string): string => `${count} ${count === 1 ? one : many}`;
 
+/** A source can be JavaScript too. */
+function writeBundleFile(out: string, bundle: string): void {
+  const isOther = statSync(out, { throwIfNoEntry: false })?.isFile() && !isBundleOrEmpty(readLossyText(out));
+  if (isOther || /\.[cm]?ts$/.test(out))
+    throw usageError(`--out ${out} could overwrite a source`, 'give a new file, or an earlier bundle, such as NAME.js');
+  writeOutputFile(out, bundle);
+}
+
 function pack(folder: string, { out }: { readonly out: string }, command: Command): void {
-  if (/\.[cm]?ts$/.test(out))
-    throw usageError(`--out ${out} could overwrite a source`, 'a bundle is JavaScript: name it NAME.js');
   const module = packFolder(folder);
   const trials = checkConformance(module);
   const { bundle, hash, declarations } = module;
   const { name, operations, queries } = declarations;
-  writeOutputFile(out, bundle);
+  writeBundleFile(out, bundle);
   const has = `${counted(operations.length, 'operation', 'operations')} and ${counted(queries.length, 'query', 'queries')}`;
   contextOf(command).output.answer(
     { name, hash, file: out, bytes: utf8(bundle).length, trials },
@@ -87,7 +94,7 @@ async function get(wanted: string, { out }: { readonly out: string }, command: C
   const { bundle } = unwrap(await nodesAt(urls, 'local').rpc.call('module_getBundle', { hash }));
   if (hashOf(bundle) !== hash)
     throw otherHash('what the node has sent', hashOf(bundle), hash, 'ask another node with --rpc');
-  writeOutputFile(out, bundle);
+  writeBundleFile(out, bundle);
   output.answer({ hash, file: out }, () => `${out}; read it before you install it\nhash ${hash}`);
 }
 

@@ -23,7 +23,7 @@ import { lookUpAll } from '../../../client/reading/lookups.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import { installedPayload, isOfInstalledModule, moduleNameOf } from '../../../ledger/module/installed.ts';
-import { fromJson, Mismatch, toBinaryJson, toJson } from '../../../ledger/module/json.ts';
+import { fromJson, Mismatch, PLAIN, toBinaryJson, toJson, typedLeafOf } from '../../../ledger/module/json.ts';
 import { InvariantError } from '../../../ledger/types/assert.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
@@ -99,7 +99,7 @@ function withAddresses(context: Context, shape: Shape | undefined, json: unknown
 /** Returns the value that the JSON stands for. Throws USAGE. */
 function checked(context: Context, name: string, shape: Shape, json: JsonRecord): unknown {
   try {
-    return fromJson(shape, withAddresses(context, shape, json));
+    return fromJson(shape, withAddresses(context, shape, json), { ...PLAIN, leaf: typedLeafOf });
   } catch (error) {
     if (!(error instanceof Mismatch)) throw error;
     throw usageError(`${name}: ${error.message}`, error.hint ?? `it takes ${shapeText(shape)}`);
@@ -109,10 +109,15 @@ function checked(context: Context, name: string, shape: Shape, json: JsonRecord)
 async function operationOf(context: SigningContext, kind: string, argument = '{}'): Promise<Operation[]> {
   const { rpc, options } = context;
   let json = objectIn(argument);
-  // Without a node, the ledger is the first to compare the payload with its type.
-  if (!isWithoutNode(options)) {
-    const { operations } = await declarationsOf(rpc, kind);
+  if (isWithoutNode(options))
+    context.output.note(
+      'without a node the payload is not checked, and names of wallets in it do not become addresses',
+    );
+  else {
+    const { operations, queries } = await declarationsOf(rpc, kind);
     const declared = operations.find(each => each.kind === kind);
+    if (declared === undefined && queries.some(({ name }) => name === kind))
+      throw usageError(`${kind} is a query`, 'ask it with quorate module query');
     if (declared === undefined)
       throw unknown(
         'operation',
@@ -179,7 +184,9 @@ async function proof(given: string, { out }: { readonly out: string }, command: 
   const context = contextOf(command);
   const forms = (await declarationsOf(context.rpc, given)).state.map(({ key }) => key);
   if (!forms.some(form => hasForm(given, form))) throw unknown('key like', given, forms);
-  await writeStateProof(context, out, escapeKey(given));
+  const key = escapeKey(given);
+  if (key !== given) context.output.note(`in the state, and for quorate verify --key, it is written ${key}`);
+  await writeStateProof(context, out, key);
 }
 
 export function registerCalls(group: Command): void {

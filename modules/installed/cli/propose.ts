@@ -5,10 +5,11 @@ import { unwrap } from '../../../ledger/types/errors.ts';
 import { asProposal, fromHeightOption, type ScheduledOptions, sendChange } from '../../validators/cli/propose.ts';
 import { checkUpgrade } from '../client/upgrade.ts';
 import type { LoadedModule } from '../realm/load.ts';
-import type { Declarations } from '../rules/declarations.ts';
+import type { Declarations, Example } from '../rules/declarations.ts';
 
 /** A scheduled version counts too, as it can come into force before this one is decided. */
-async function checkFollows(rpc: Rpc, { hash, declarations }: LoadedModule): Promise<void> {
+async function checkFollows(rpc: Rpc, module: LoadedModule): Promise<void> {
+  const { hash, declarations } = module;
   const known = await rpc.call('module_get', { name: declarations.name });
   if (!known.ok && known.error.code === 'NOT_FOUND') return;
   const { active, scheduled } = unwrap(known);
@@ -17,7 +18,10 @@ async function checkFollows(rpc: Rpc, { hash, declarations }: LoadedModule): Pro
   for (const version of [active, scheduled]) {
     if (version === null || version.hash === hash) continue;
     const earlier = unwrap(await rpc.call('module_getBundle', { hash: version.hash }));
-    checkUpgrade(earlier.declarations as Declarations, declarations);
+    checkUpgrade(
+      { declarations: earlier.declarations as Declarations, examples: earlier.examples as Example[] },
+      module,
+    );
   }
 }
 

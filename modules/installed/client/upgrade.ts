@@ -1,13 +1,26 @@
 /** Whether a version of a module can follow another without losing, or misreading, what that has stored. */
-import { FaultError } from '../../../ledger/types/errors.ts';
+import { fromJson, toJson } from '../../../ledger/module/json.ts';
+import { FaultError, type Result } from '../../../ledger/types/errors.ts';
+import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import {
   columnsOf,
   type Declarations,
   type DeclaredEntry,
   type DeclaredTable,
+  type Example,
   prefixOf,
 } from '../rules/declarations.ts';
+
+interface Running {
+  readonly declarations: Declarations;
+  readonly examples: readonly Example[];
+}
+
+interface Next {
+  readonly declarations: Declarations;
+  attempt(form: string, migration: number | null, input: JsonValue): Result<JsonValue, string>;
+}
 
 const limitOf = (shape: Shape): number => ('max' in shape ? shape.max : 'bytesMax' in shape ? shape.bytesMax : 0);
 
@@ -16,6 +29,7 @@ function canRead(read: Shape, written: Shape): boolean {
   if (read.type === 'option') return canRead(read.item, written.type === 'option' ? written.item : written);
   if (read.type !== written.type || read.meaning !== written.meaning || limitOf(read) < limitOf(written)) return false;
   if (read.isPositive && !written.isPositive) return false;
+  if (read.form !== undefined && read.form !== written.form) return false;
   if (read.type === 'list' && written.type === 'list') return canRead(read.item, written.item);
   if (read.type === 'oneOf' && written.type === 'oneOf')
     return written.values.every(value => read.values.includes(value));
@@ -31,8 +45,21 @@ function canRead(read: Shape, written: Shape): boolean {
   });
 }
 
-function entryProblem(before: DeclaredEntry, next: Declarations): string | null {
-  const now = next.state.find(
+function exampleProblem({ migration, input, output }: Example, now: DeclaredEntry, next: Next): string | null {
+  const found = next.attempt(now.key, migration, input);
+  if (migration === null)
+    return !found.ok || found.value === output
+      ? null
+      : `the keys of ${now.key} change, "${output}" to "${found.value}", so its values would be lost; use a new entry beside it`;
+  const shape = now.earlier[migration + 1] ?? now.value;
+  const expected = JSON.stringify(toJson(shape, fromJson(shape, output)));
+  return found.ok && JSON.stringify(found.value) === expected
+    ? null
+    : `migration ${migration + 1} of ${now.key} no longer converts ${JSON.stringify(input)} to ${expected}; leave it as it was, and append another`;
+}
+
+function entryProblem(before: DeclaredEntry, examples: readonly Example[], next: Next): string | null {
+  const now = next.declarations.state.find(
     ({ key }) => prefixOf(key) === prefixOf(before.key) && key.includes('<') === before.key.includes('<'),
   );
   if (now === undefined) return `it does not declare ${before.key}, whose values could not be read any more`;
@@ -41,7 +68,10 @@ function entryProblem(before: DeclaredEntry, next: Declarations): string | null 
   if (now.earlier.length < before.earlier.length) return `${now.key} lacks migrations that it has had`;
   const read = [...now.earlier, now.value];
   const wrong = [...before.earlier, before.value].findIndex((written, i) => !canRead(read[i]!, written));
-  if (wrong < 0) return null;
+  if (wrong < 0) {
+    const problems = examples.filter(({ entry }) => entry === before.key).map(each => exampleProblem(each, now, next));
+    return problems.find(problem => problem !== null) ?? null;
+  }
   return wrong === now.earlier.length
     ? `the type of ${now.key} has changed; append migration(OLD_TYPE, convert) to its migrations`
     : `migration ${wrong + 1} of ${now.key} does not read the type that was stored`;
@@ -63,15 +93,15 @@ function tableProblem(before: DeclaredTable, earlier: Declarations, next: Declar
 }
 
 /** Throws UPGRADE_UNSAFE. */
-export function checkUpgrade(running: Declarations, next: Declarations): void {
+export function checkUpgrade({ declarations: running, examples }: Running, next: Next): void {
   const problems = [
-    ...running.state.map(entry => entryProblem(entry, next)),
-    ...running.tables.map(table => tableProblem(table, running, next)),
+    ...running.state.map(entry => entryProblem(entry, examples, next)),
+    ...running.tables.map(table => tableProblem(table, running, next.declarations)),
   ].filter(problem => problem !== null);
   if (problems.length === 0) return;
   throw new FaultError({
     code: 'UPGRADE_UNSAFE',
-    message: `this version of ${next.name} cannot follow the one that runs: ${problems.join('; ')}`,
+    message: `this version of ${running.name} cannot follow the one that runs: ${problems.join('; ')}`,
     hint: 'change that, and pack it again; "Upgrades" in modules/installed/README.md has an example',
   });
 }

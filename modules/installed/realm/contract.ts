@@ -15,7 +15,7 @@ import { accountOf, moduleAccount, type Payment, pay } from '../rules/calls.ts';
 import { ENTRIES } from './entries.ts';
 import { constant, expose, newRecord, type Untyped } from './intrinsics.ts';
 import { charge, compared } from './meter.ts';
-import { declare, running, runningOperation } from './run.ts';
+import { declare, demandOwnName, running, runningOperation } from './run.ts';
 import { TYPES } from './types.ts';
 import { copyIn, copyOut } from './values.ts';
 
@@ -80,6 +80,7 @@ function payAsModule(_context: unknown, given: unknown): unknown {
 
 function accountOfModule(name: string): string {
   assert(isModuleName(name), 'not the name of a module');
+  demandOwnName(name);
   return moduleAccount(name);
 }
 

@@ -4,6 +4,7 @@ import { COMMON_REFUSALS, type EventAttributes, INSTALLED_REFUSALS } from '../..
 import { isFieldName, NESTING_MAX } from '../../../ledger/types/json-value.ts';
 import { ATTRIBUTES_MAX } from '../../../ledger/types/receipt.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
+import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import { ATTRIBUTE_FORMS } from '../rules/attributes.ts';
 import {
   type Declarations,
@@ -39,6 +40,15 @@ function demand(condition: unknown, problem: string): asserts condition {
   if (!condition) throw new Error(problem);
 }
 
+/** Nothing checks the types of a bundle, and a misspelt `signers` would let anybody act alone. */
+function checkProperties(given: Untyped, owner: string, known: string): void {
+  const names = known.split(' ');
+  const unknown = Object.keys(given).find(name => !names.includes(name));
+  if (unknown === undefined) return;
+  const hint = didYouMean(unknown.slice(0, 64), names, `it can have ${names.join(', ')}`);
+  throw new Error(`${owner} has the unknown property ${unknown}: ${hint}`);
+}
+
 function itemsOf(list: Untyped, what: string): Untyped[] {
   demand(list === undefined || Array.isArray(list), `${what} must be a list`);
   return [...(list ?? [])];
@@ -60,7 +70,7 @@ function checkUnique(names: readonly string[]): void {
 }
 
 /** Returns a shape without its functions. */
-function plain({ accepts: _, form: __, ...shape }: CheckedShape, owner: string, depth = 1): Shape {
+function plain({ accepts, form, ...shape }: CheckedShape, owner: string, depth = 1): Shape {
   charge(TYPE_STEPS);
   demand(depth <= NESTING_MAX, `a type of ${owner} is nested too deeply`);
   const inner = (each: Shape): Shape => plain(each, owner, depth + 1);
@@ -90,6 +100,7 @@ function plain({ accepts: _, form: __, ...shape }: CheckedShape, owner: string, 
       values.every(value => typeof value === 'string');
     demand(isValid, `oneOf in ${owner} takes a list of 1 to ${ONE_OF_MAX} texts`);
   }
+  if (accepts !== undefined) return { ...shape, form: textOf(form, owner) };
   return 'item' in shape ? { ...shape, item: inner(shape.item) } : shape;
 }
 
@@ -121,6 +132,7 @@ function kindOf(kind: unknown, module: string, what: string): string {
 
 function operationOf(given: Untyped, module: string, refusals: Declarations['refusals']): DeclaredOperation {
   const kind = kindOf(given.kind, module, 'operation');
+  checkProperties(given, kind, 'kind text schema refusals signers apply subject overwrites expires isIdempotencyKey');
   demand(typeof given.apply === 'function', `${kind} has no function apply`);
   for (const code of itemsOf(given.refusals, `the refusals of ${kind}`))
     demand(
@@ -134,6 +146,7 @@ function operationOf(given: Untyped, module: string, refusals: Declarations['ref
 
 function queryOf(given: Untyped, module: string): DeclaredQuery {
   const name = kindOf(given.name, module, 'query');
+  checkProperties(given, name, 'name text params result answer');
   demand(typeof given.answer === 'function', `${name} has no function answer`);
   return {
     name,
@@ -147,6 +160,7 @@ function entryOf([key, given]: [string, Untyped], module: string): DeclaredEntry
   const isOwn = new RegExp(`^${module}/[a-zA-Z][\\w/-]*(<[ -~]+)?$`).test(key);
   demand(isOwn, `the key ${key} must be like ${module}/thing/<id>: a module has only the keys below its name`);
   const { shape, path, isListed } = partsIn(given.entry);
+  checkProperties(given, key, 'entry text migrations');
   demand(typeof path === 'function', `the entry of ${key} needs a function that returns its key`);
   demand(!isListed || key.includes('<'), `${key} is a single key, and cannot be listed`);
   const earlier = itemsOf(given.migrations, `the migrations of ${key}`).map(({ from, convert }) => {
@@ -192,6 +206,7 @@ function tableOf([name, given]: [string, Untyped], events: Declarations['events'
     /^[a-z][a-z0-9_]{0,23}$/.test(name),
     `the table "${name}" must be named like open_letters, in at most 24 characters`,
   );
+  checkProperties(given, `the table ${name}`, 'text key events deletedBy');
   const namesIn = (part: string): string[] => copyOut(itemsOf(given[part], `${part} of the table ${name}`));
   const table = {
     name,
@@ -229,6 +244,7 @@ export function describe(module: Untyped, called: Declarations['refusals']): Dec
   const { name } = module;
   demand(typeof name === 'string' && isModuleName(name), `the name of a module must have ${MODULE_NAME_FORM}`);
   demand(module.openBlock === undefined, 'an installed module cannot have openBlock: it runs only in transactions');
+  checkProperties(module, 'the module', 'name text uses operations queries state events refusals tables');
   const refusals = { ...called, ...Object.fromEntries(fieldsOf(module.refusals).map(refusalOf)) };
   const operations = itemsOf(module.operations, 'operations').map(each => operationOf(each, name, refusals));
   const queries = itemsOf(module.queries, 'queries').map(each => queryOf(each, name));

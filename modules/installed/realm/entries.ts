@@ -3,13 +3,14 @@ import { entry } from '../../../ledger/module/entry.ts';
 import { binaryStoredValue, type StoredValue } from '../../../ledger/module/installed.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
+import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import { type DeclaredEntry, escapeKey, hasForm, prefixOf } from '../rules/declarations.ts';
 import { KeyIndex } from '../rules/key-index.ts';
 import { deep, expose, listOf, newRecord, type Untyped } from './intrinsics.ts';
 import { charge, compared } from './meter.ts';
 import { running, runningOperation } from './run.ts';
 import { seal, shapeIn } from './types.ts';
-import { binaryJsonOf, type CheckedShape, copyOut, storedIn } from './values.ts';
+import { binaryJsonOf, type CheckedShape, copyOut, jsonOf, storedIn } from './values.ts';
 
 /** The API proves no longer key. */
 const KEY_LENGTH_MAX = 512;
@@ -81,6 +82,15 @@ function valueIn({ shape, migrations }: Declared, { migrations: done, value }: S
     json = binaryJsonOf(shapeAfter(i + 1), convert(storedIn(shapeAfter(i), json)));
   }
   return storedIn(shape, json);
+}
+
+/** Runs one of the functions of an entry's declaration on JSON, as `Attempt` describes it. */
+export function tryDeclared({ entry, migrations }: Untyped, at: number | null, input: JsonValue): JsonValue {
+  const parts = partsIn(entry);
+  if (at === null) return pathOf(parts, input as readonly JsonValue[]);
+  const { from, convert } = migrations[at];
+  const next = at + 1 < migrations.length ? shapeIn(migrations[at + 1].from) : parts.shape;
+  return jsonOf(next, convert(storedIn(shapeIn(from), input)));
 }
 
 function get(this: unknown, _state: unknown, ...parts: unknown[]): unknown {

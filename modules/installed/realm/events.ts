@@ -20,7 +20,7 @@ export const emit: object = expose((kind: unknown, given: Untyped) => {
     const value = compared(given[attribute]);
     charge(ATTRIBUTE_STEPS);
     if (typeof value !== 'string' || (value !== '' && !ATTRIBUTE_FORMS[type]!(value)))
-      throw new Error(`the attribute ${attribute} of ${kind} must be a string of the type ${type}`);
+      throw new Error(`the attribute ${attribute} of ${kind} must be a string with a valid ${type}`);
     attributes[attribute] = value;
   }
   const unknown = Object.keys(given).find(attribute => !Object.hasOwn(declared, attribute));

@@ -52,6 +52,9 @@ const isNull = (node: AnyNode): boolean => node.type === 'Literal' && node.raw =
 const isLength = (node: AnyNode): boolean =>
   node.type === 'MemberExpression' && !node.computed && (node.property as Identifier).name === 'length';
 
+const isRefusal = (node: AnyNode): boolean =>
+  node.type === 'CallExpression' && node.callee.type === 'Identifier' && node.callee.name === 'refuse';
+
 function literalReason({ regex, value }: Literal): string | null {
   if (typeof value === 'bigint' && value >> BigInt(BIGINT_BITS_MAX) > 0n)
     return `an integer of more than ${BIGINT_BITS_MAX} bits`;
@@ -68,6 +71,8 @@ export function refusalOf(node: AnyNode, parent: AnyNode | null): string | null 
   if ('left' in node && assignedBy(node).length > 0 && restsOf(node.left).length > 0)
     return '`...` in the pattern of an assignment: declare it with `const`';
   switch (node.type) {
+    case 'ExpressionStatement':
+      return isRefusal(node.expression) ? 'refuse(…) without `return`: the operation would go on' : null;
     case 'RestElement':
       return node.argument.type === 'Identifier' ? null : '`...` before a pattern';
     case 'Identifier':

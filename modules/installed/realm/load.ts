@@ -9,11 +9,13 @@ import { err, FaultError, ok, type Result } from '../../../ledger/types/errors.t
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { JsonRecord, JsonValue } from '../../../ledger/types/json-value.ts';
 import { hashOf, invalidModule, readBundle } from '../bundle/format.ts';
-import type { Declarations } from '../rules/declarations.ts';
-import { sign } from '../rules/signers.ts';
+import type { Declarations, Example } from '../rules/declarations.ts';
+import { sign, signersIn } from '../rules/signers.ts';
 import { CALL_REFUSALS } from './contract.ts';
 import { describe } from './describe.ts';
+import { tryDeclared } from './entries.ts';
 import { emit } from './events.ts';
+import { type Attempt, examplesOf } from './examples.ts';
 import { listOf, newRecord, type Untyped } from './intrinsics.ts';
 import { link } from './link.ts';
 import { begin, STATE, type View, withModule } from './run.ts';
@@ -40,7 +42,11 @@ export interface LoadedModule extends InstalledModule {
     name: string,
     params: unknown,
   ): Result<JsonValue, QueryFailure>;
+  readonly attempt: Attempt;
+  examples(): readonly Example[];
 }
+
+const NO_STATE: StateReader = { get: () => null };
 
 function limited(state: StateReader, weightMax: number): Overlay {
   const overlay = new Overlay(state);
@@ -94,9 +100,7 @@ function outcomeOf(returned: Untyped, { refusals }: Declarations): Outcome {
 function declarationsOf(evaluate: () => void, imported: ReadonlySet<string>): Declarations {
   const called = Object.assign({}, ...[...imported].map(name => CALL_REFUSALS[name]));
   try {
-    return withModule(evaluate, limited({ get: () => null }, DECLARATIONS_WEIGHT_MAX), module =>
-      describe(module, called),
-    );
+    return withModule(evaluate, limited(NO_STATE, DECLARATIONS_WEIGHT_MAX), module => describe(module, called));
   } catch (error) {
     if (error instanceof FaultError) throw error;
     const { message } = error as Error;
@@ -123,7 +127,7 @@ export function loadBundle(bundle: string): LoadedModule {
       if (signers !== undefined) {
         const wanted = signers(contextIn(context), sentIn(shapeIn(schema), json));
         if (run.refusal !== null || wanted?.ok === false) return run.refusal ?? outcomeOf(wanted, declarations);
-        const signed = sign(context, kind, jsonOf(shapeIn(schema), payload.value), copyOut(wanted));
+        const signed = sign(context, kind, jsonOf(shapeIn(schema), payload.value), signersIn(copyOut(wanted)));
         if (!signed.ok || signed.missing > 0) return signed;
       }
       const returned = apply(contextIn(context), payload.value);
@@ -149,5 +153,18 @@ export function loadBundle(bundle: string): LoadedModule {
     }
   };
 
-  return { hash: hashOf(bundle), bundle, declarations, apply, query };
+  const attempt: Attempt = (form, migration, input) => {
+    const state = limited(NO_STATE, 2 * DECLARATIONS_WEIGHT_MAX);
+    try {
+      return ok(withModule(evaluate, state, module => tryDeclared(module.state[form], migration, input)));
+    } catch (error) {
+      if (error instanceof FaultError) throw error;
+      return err(error instanceof AccessLimitError ? 'it needs too much work' : (error as Error).message);
+    }
+  };
+
+  let known: readonly Example[] | undefined;
+  const examples = (): readonly Example[] => (known ??= examplesOf(declarations, attempt));
+
+  return { hash: hashOf(bundle), bundle, declarations, apply, query, attempt, examples };
 }

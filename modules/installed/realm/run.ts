@@ -23,7 +23,8 @@ export interface Run {
 
 /** Null while the files of a bundle are evaluated. */
 let current: Run | null = null;
-let declared: unknown[] = [];
+let declared: Untyped[] = [];
+let claimedNames: string[] = [];
 
 export function running(): Run {
   assert(current !== null, 'only operations and queries can use the ledger');
@@ -34,6 +35,19 @@ export function runningOperation(): Context {
   const { operation } = running();
   assert(operation !== null, 'a query cannot change anything');
   return operation;
+}
+
+function checkName(claimed: string, own: unknown): void {
+  assert(
+    claimed === own,
+    `moduleAccount takes the module's own name, not ${claimed}: it can pay from no other account`,
+  );
+}
+
+/** Outside functions the name of the module is not known yet, so the check waits. */
+export function demandOwnName(name: string): void {
+  if (current === null) claimedNames.push(name);
+  else checkName(name, current.declarations.name);
 }
 
 export function declare(module: unknown): unknown {
@@ -78,9 +92,11 @@ export function withModule<T>(evaluate: () => void, state: ModuleState, use: (mo
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = TRACE_FRAMES;
   declared = [];
+  claimedNames = [];
   try {
     evaluate();
     assert(declared.length === 1, 'a bundle must call ledgerModule exactly once');
+    for (const name of claimedNames) checkName(name, declared[0].name);
     return use(declared[0]);
   } catch (error) {
     throw located(error);

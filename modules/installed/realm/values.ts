@@ -15,7 +15,7 @@ import { bounded, charge, compared } from './meter.ts';
 const PART_STEPS = 16;
 
 /** A type of a bundle. The functions in it are of one run. */
-export type CheckedShape = Shape & { readonly accepts?: (value: Untyped) => unknown; readonly form?: string };
+export type CheckedShape = Shape & { readonly accepts?: (value: Untyped) => unknown };
 
 /** Memory of its own for each would take longer than all else that a small operation does. */
 function pooled(bytes: Bytes): Bytes {
@@ -93,6 +93,7 @@ const jsonBuilder = (convert: typeof leafToJson): Builder => ({
   list: counted,
   none: () => counted(null),
   leaf(shape, value) {
+    if (shape.type === 'bigUint' && typeof value !== 'bigint') mustBe('a bigint, such as 5n');
     const json = convert(copyOut(value), shape);
     const read = leafOf(shape, json);
     if (typeof read !== typeof value) mustBe(`of the type ${read instanceof Uint8Array ? 'Uint8Array' : typeof read}`);

@@ -1,5 +1,6 @@
 /** What a bundle declares, as plain JSON. Clients, gateways, exports and pages follow from it, and run no bundle. */
 import type { EventAttributes } from '../../../ledger/module/module.ts';
+import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 
 export interface Declarations {
@@ -49,6 +50,14 @@ export interface DeclaredTable {
   /** Each sets the columns of its attributes in the row with its key, and adds that row if it is missing. */
   readonly events: readonly string[];
   readonly deletedBy: readonly string[];
+}
+
+/** What a migration of an entry returns for a value, or its key function for a list of parts. */
+export interface Example {
+  readonly entry: DeclaredEntry['key'];
+  readonly migration: number | null;
+  readonly input: JsonValue;
+  readonly output: JsonValue;
 }
 
 /** By the name of each, its type. */

@@ -4,7 +4,7 @@ import type { Context, MemberId } from '../../../ledger/module/contract.ts';
 import { entry } from '../../../ledger/module/entry.ts';
 import { binaryStoredValue, moduleNameOf } from '../../../ledger/module/installed.ts';
 import type { EventAttributes } from '../../../ledger/module/module.ts';
-import { type Outcome, type Role, refuse } from '../../../ledger/module/operation.ts';
+import { type Outcome, ROLES, type Role, refuse } from '../../../ledger/module/operation.ts';
 import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { hasLeft, members as memberRecords } from '../../../ledger/system/members/member.ts';
 import { assert } from '../../../ledger/types/assert.ts';
@@ -36,6 +36,16 @@ export const SIGNED_ATTRIBUTES: EventAttributes = {
 type Signature = { readonly member: MemberId; readonly until: Millis };
 
 const requests = entry(binaryStoredValue, (module: string, request: Hash) => `${module}/.signatures/${request}`);
+
+/** Checks what a module has returned: a misspelt `role` would let any account sign. */
+export function signersIn(returned: unknown): Signers {
+  const { members, needed: _, role = 'submit', ...others } = (returned ?? {}) as Signers;
+  const unknown = Object.keys(others).join(', ');
+  assert(Array.isArray(members), 'signers must return { members, needed, role } or a refusal');
+  assert(unknown === '', `signers can return members, needed and role, but not ${unknown}`);
+  assert(ROLES.includes(role), `the role of signers must be one of ${ROLES.join(', ')}`);
+  return returned as Signers;
+}
 
 /** Counts the sender's member. `payload` must be in its normal form. The operation is due if nobody is `missing`. */
 export function sign(

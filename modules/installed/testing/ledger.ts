@@ -119,7 +119,7 @@ export class MemoryLedger {
   activate(module: LoadedModule): void {
     const { hash, declarations } = module;
     const running = this.#running(declarations.name);
-    if (running !== undefined) checkUpgrade(running.declarations, declarations);
+    if (running !== undefined) checkUpgrade({ ...running, examples: running.examples() }, module);
     this.#installed.set(hash, module);
     this.send('org0', operationOf(proposeModule, { name: declarations.name, hash, from: 0 }));
   }

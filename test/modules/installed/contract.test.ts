@@ -1,3 +1,4 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are source code
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { operationOf, payloadsOf } from '../../../client/transactions/transaction.ts';
@@ -9,6 +10,7 @@ import { DAY_MS } from '../../../ledger/types/timestamp.ts';
 import * as contract from '../../../modules/installed/client/index.ts';
 import { KeyIndex } from '../../../modules/installed/rules/key-index.ts';
 import { sign } from '../../../modules/installed/rules/signers.ts';
+import { checkConformance } from '../../../modules/installed/testing/conformance.ts';
 import { alice, createTestLedger, key, runTransactions, testAccount, transaction } from '../../unit/ledger/fixtures.ts';
 import { json, ledgerWith, load, probe, run, said } from './fixtures.ts';
 
@@ -130,8 +132,12 @@ describe('tokens', () => {
     ]);
   });
 
-  it.each([`'${alice.address}'`, "moduleAccount('other')"])('never move from %s', from => {
+  it.each([`'${alice.address}'`, `'${contract.moduleAccount('other')}'`])('never move from %s', from => {
     expect(run(`${paying(from, 'sender.address', 1)};`).failure).toContain("only the sender's tokens and its own");
+  });
+
+  it("cannot be sent to a misnamed account of the module's", () => {
+    expect(() => load(probe('', "const ESCROW = moduleAccount('escrow');"))).toThrow("the module's own name");
   });
 
   it('never move backwards', () => {
@@ -181,6 +187,18 @@ describe('signers', () => {
     expect(send('org2', { sum: '6' })).toBe('1');
     expect(send('org2', { note: null, sum: '5' })).toBe('0 board.decided');
     expect(send('org3')).toBe('1');
+  });
+
+  it('cannot be lost to a misspelling', () => {
+    expect(() => load(BOARD.replace('signers', 'signer'))).toThrow('unknown property signer: did you mean signers?');
+    for (const [wrong, reason] of [
+      ["roles: ['manage']", 'but not roles'],
+      ["role: 'Admin'", 'must be one of submit'],
+      ["members: 'org1'", 'must return { members'],
+    ]) {
+      const ledger = ledgerWith(BOARD.replace('needed: 2', wrong));
+      expect(ledger.send('org1', json('board.decide', { sum: '5' })).failure).toContain(reason);
+    }
   });
 
   it('forget a signature after a week', () => {
@@ -328,6 +346,20 @@ describe('an upgrade', () => {
     expect(answer(ledger, 'shop.get', { id: 'a' })).toEqual({ note: null, euros: 1 });
   });
 
+  it('can rename the variables of its functions, and add an optional field to what a migration returns', () => {
+    const ledger = ledgerWith(version(CENTS, 'null', { migrations: toCents }));
+    const next = version('struct({ note: option(bool), cents: amount })', 'null', { migrations: toCents });
+    const renamed = next.replace('id => `shop/thing/${id}`', "name => 'shop/thing/' + name");
+    expect(() => ledger.activate(load(renamed))).not.toThrow();
+  });
+
+  it('is not packed with a migration that converts nothing', () => {
+    const wrong = version(CENTS, '{ cents: 1n }', {
+      migrations: toCents.replace('BigInt(euros) * 100n', 'euros * 100'),
+    });
+    expect(() => checkConformance(load(wrong))).toThrow(/migration 1 of shop.thing.<id> fails: .*must be a bigint/);
+  });
+
   const TABLE = { tables: "made: { events: ['shop.made'] }" };
   it.each([
     ['a changed type', version(EUROS, 'null'), version(CENTS, 'null'), 'append migration'],
@@ -336,6 +368,30 @@ describe('an upgrade', () => {
       version('amount', 'null'),
       version('positiveAmount', 'null'),
       'append migration',
+    ],
+    [
+      'a text with a new condition',
+      version('text(9)', 'null'),
+      version("text(9, s => s !== 'a')", 'null'),
+      'append migration',
+    ],
+    [
+      'other keys',
+      version(EUROS, 'null'),
+      version(EUROS, 'null').replace('${id}', '${id.toLowerCase()}'),
+      'would be lost',
+    ],
+    [
+      'an edited migration',
+      version(CENTS, 'null', { migrations: toCents }),
+      version(CENTS, 'null', { migrations: toCents.replace('100n', '1000n') }),
+      'no longer converts {"euros":1} to {"cents":"100"}',
+    ],
+    [
+      'a migration that is put first',
+      version(CENTS, 'null', { migrations: doubling }),
+      version(CENTS, 'null', { migrations: `${doubling.replace('* 2n', '+ 1n')}, ${doubling}` }),
+      'no longer converts',
     ],
     ['a lower limit', version('text(9)', 'null'), version('text(8)', 'null'), 'append migration'],
     [
