@@ -26,6 +26,12 @@ it('encodes every operation from the JSON that the API shows', () => {
   for (const { kind, payload, encoded: expected } of vectors) expect(encoded(kind, payload), kind).toBe(expected);
 });
 
+it('does not take bytes in hex for base64, which they can also be', () => {
+  const put = value => pointerOf(() => encoded('kv.put', { key: 'a', value }));
+  expect(put(`0x${'ab'.repeat(9)}`)).toBe('/value');
+  expect(put('0xab')).toContain('d3169b');
+});
+
 it('shows only examples of operations that it accepts', () => {
   const { convert, schemas } = createComponents();
   convert(typedRequestBody(MODULES), '');

@@ -161,4 +161,8 @@ test('an installation can be repeated, interrupted and refused by a full disk', 
 
   const packing = ['module', 'pack', join(dirname(bundle.file), 'tally'), '--out', installed];
   expect(await expectRefusal(packing)).toBe('FILE_PROTECTED');
+  const helper = join(dirname(bundle.file), 'helper.js');
+  writeFileSync(helper, 'export const rate = 2;');
+  expect(await expectRefusal(packing.with(-1, helper), 2)).toBe('USAGE');
+  expect(readFileSync(helper, 'utf8')).toBe('export const rate = 2;');
 });
