@@ -78,13 +78,15 @@ class Instrumenter {
     this.#source = source;
   }
 
-  run(program: AnyNode): Instrumented {
+  run(program: AnyNode, names: readonly string[]): Instrumented {
     this.#frame = frameOf(program);
     const code = this.#splice(program);
     const exported = [...this.#exports].map(([name, value]) => `${JSON.stringify(name)}: ${value}`).join(', ');
     const body = this.#counted(program, `${this.#bindings.join('')}${code}\n;return { ${exported} };`);
+    // Never initialised: outside its scope a name fails, and cannot find a global that an option of V8 adds, such as `gc`.
+    const unreachable = names.map(name => `let ${name};`).join('');
     return {
-      body: `'use strict'; ${BIND_GLOBALS} return ${IMPORTS} => { ${body} };`,
+      body: `'use strict'; ${BIND_GLOBALS} return ${IMPORTS} => { ${body} }; ${unreachable}`,
       imports: this.#imports,
       exports: [...this.#exports.keys()],
     };
@@ -280,5 +282,7 @@ class Instrumenter {
 }
 
 /** Throws MODULE_INVALID, with the line, for code that a module cannot use. */
-export const instrument = (path: string, source: string): Instrumented =>
-  new Instrumenter(source).run(parseFile(path, source));
+export function instrument(path: string, source: string): Instrumented {
+  const { program, names } = parseFile(path, source);
+  return new Instrumenter(source).run(program, names);
+}

@@ -7,6 +7,7 @@ import { assignedBy, childrenOf, declaredBy, lineOf } from './syntax.ts';
 
 /** V8 compiles a function when it is first called, on the stack that is left then. */
 const NESTING_MAX = 200;
+const CONSTANTS: readonly string[] = ['undefined', 'NaN', 'Infinity'];
 
 /** Whether an identifier is a variable, and no name of a field, a label, an import or an export. */
 function isVariable(node: Identifier, parent: AnyNode): boolean {
@@ -33,9 +34,15 @@ function globalRefusal(node: Identifier, parent: AnyNode): string | null {
   return Object.hasOwn(GLOBALS[name] as object, field) ? null : missingGlobal(`${name}.${field}`);
 }
 
-/** Throws MODULE_INVALID, with the line. It does not look at scopes: a global that it misses fails in the realm. */
-export function parseFile(path: string, source: string): AnyNode {
-  const declared = new Set(['undefined', 'NaN', 'Infinity']);
+interface Parsed {
+  readonly program: AnyNode;
+  /** The variables that it declares in any scope, and that are no globals of the realm. */
+  readonly names: readonly string[];
+}
+
+/** Throws MODULE_INVALID, with the line. It does not look at scopes, so a name may be used outside its own. */
+export function parseFile(path: string, source: string): Parsed {
+  const declared = new Set(CONSTANTS);
   const used: (readonly [node: Identifier, parent: AnyNode])[] = [];
 
   function check(node: AnyNode, refusal: string | null): void {
@@ -55,5 +62,5 @@ export function parseFile(path: string, source: string): AnyNode {
   const program = parsed(path, source);
   visit(program, null, 0);
   for (const [node, parent] of used) if (!declared.has(node.name)) check(node, globalRefusal(node, parent));
-  return program;
+  return { program, names: [...declared].filter(name => !CONSTANTS.includes(name) && !Object.hasOwn(GLOBALS, name)) };
 }

@@ -113,6 +113,7 @@ describe('a run', () => {
     ['[Boolean] = [1];', 'constant'],
     ['(String => String)(); String = 1;', 'constant'],
     ["moduleAccount('escrow');", "the module's own name"],
+    ['(gc => gc)(); say(typeof gc);', 'before initialization'],
     ['done.count = 1;', 'not extensible'],
     ['amount.count = 1;', 'not extensible'],
     ["[]['constr' + 'uctor'](1e8);", 'constructor'],
@@ -153,7 +154,9 @@ describe('a run', () => {
 
 describe('the realm', () => {
   it('has no globals', () => {
-    expect(Object.getOwnPropertyNames(context).sort()).toEqual(['Infinity', 'NaN', 'undefined']);
+    // V8 adds it to each context of a process in which another test has set --expose-gc.
+    const names = Object.getOwnPropertyNames(context).filter(name => name !== 'gc');
+    expect(names.sort()).toEqual(['Infinity', 'NaN', 'undefined']);
   });
 
   it('leads to nothing that can change, and to nothing of the host', () => {
