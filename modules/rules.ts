@@ -1,7 +1,7 @@
 /** The list of the modules' rules, and look-ups in what they declare. */
 
 import { concernsValidity } from '../ledger/admission.ts';
-import { installedPayload, isOfInstalledModule } from '../ledger/module/installed.ts';
+import { installedSchemaOf } from '../ledger/module/installed.ts';
 import {
   COMMON_REFUSALS,
   INSTALLED_REFUSALS,
@@ -49,7 +49,7 @@ export const operationKinds = (): readonly string[] => [...operations.keys()];
 export const findOperation = (kind: string): OperationDefinition | null => operations.get(kind) ?? null;
 /** The codec of a payload, also of an installed module. */
 export const findSchema = (kind: string): Codec<unknown> | undefined =>
-  operations.get(kind)?.schema ?? (isOfInstalledModule(kind) ? installedPayload : undefined);
+  operations.get(kind)?.schema ?? installedSchemaOf(kind);
 export const findRefusal = (code: string): RefusalDefinition | null => refusals.get(code) ?? null;
 
 /** Whether the text that the ledger gives with the code of a refusal is a time. */

@@ -1,7 +1,7 @@
 /** The queries of installed modules. One route serves them all, and the document shows each with its types. */
 import * as v from 'valibot';
 import { declarationsAt } from '../../client/reading/declarations.ts';
-import { moduleNameOf } from '../../ledger/module/installed.ts';
+import { moduleNameOf, QUERY_NAME, QUERY_NAME_FORM } from '../../ledger/module/installed.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { Shape } from '../../ledger/types/shape.ts';
 import type { DeclaredQuery } from '../../modules/installed/rules/declarations.ts';
@@ -48,7 +48,7 @@ export function queryRoute(ledger: Ledger): Route {
     tag: 'queries',
     summary: 'Answers a query of an installed module.',
     needs: 'read',
-    params: { query: text('the name of a query, such as counter.total', /^[a-z]{1,24}\.[a-zA-Z]{1,46}$/), ...options },
+    params: { query: text(QUERY_NAME_FORM, QUERY_NAME), ...options },
     body: v.unknown(),
     answers: {},
     errors: ['NOT_FOUND', 'QUERY_TOO_HEAVY', 'PRUNED', 'NOT_FINAL_YET'],

@@ -16,6 +16,9 @@ export const MODULE_NAME_FORM = '1 to 24 lower-case letters, and not the name of
 export const isModuleName = (name: string): boolean => /^[a-z]{1,24}$/.test(name) && !RESERVED_NAMES.has(name);
 const moduleName: Codec<string> = text(24, isModuleName, MODULE_NAME_FORM);
 
+export const QUERY_NAME_FORM = 'the name of a query, such as counter.total';
+export const QUERY_NAME: RegExp = /^[a-z]{1,24}\.[a-zA-Z]{1,46}$/;
+
 /** The module that an operation, an event or a state key belongs to. */
 export const moduleNameOf = (kindOrKey: string): string => /^[^./]*/.exec(kindOrKey)![0];
 
@@ -57,7 +60,11 @@ const storedOf = (json: Codec<JsonValue>): Codec<StoredValue> =>
 export const installedPayload: Codec<JsonRecord> = payloadOf(plainJson);
 export const storedValue: Codec<StoredValue> = storedOf(plainJson);
 
-/** The same for rules, which need no base64. */
+/** For a kind that no built-in module has. */
+export const installedSchemaOf = (kind: string): Codec<unknown> | undefined =>
+  isOfInstalledModule(kind) ? installedPayload : undefined;
+
+/** Like `installedPayload` and `storedValue`, for rules, which need no base64. */
 export const binaryPayload: Codec<JsonRecord> = payloadOf(jsonValue);
 export const binaryStoredValue: Codec<StoredValue> = storedOf(jsonValue);
 

@@ -1,21 +1,21 @@
 /** The installed code in a backup. Only the node's own operator may decide what it runs, whoever has made the backup. */
-import { createHmac, hkdfSync } from 'node:crypto';
+import { createHmac } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, EMPTY, equalBytes } from '../../ledger/types/bytes.ts';
 import { type CodeFiles, readInstalledCode } from '../home/installed-code.ts';
 import { loadKey } from '../home/keys.ts';
 import { installFile } from '../home/replace-file.ts';
 import { bytesEntry, type Entry } from './archive.ts';
+import { fileKey } from './sealing.ts';
 
 /** Shows that the node with a certain key had these files. Its public key would not: anybody can write that. */
 export const CODE_MAC = 'installed.mac';
-const KEY_BYTES = 32;
 
 /** The names are enough, as each has the hash of its content. */
-function macOf({ secret }: SecretKey, files: CodeFiles): Bytes {
-  const key = new Uint8Array(hkdfSync('sha256', secret, '', `quorate/backup/1 ${CODE_MAC}`, KEY_BYTES));
+function macOf(nodeKey: SecretKey, files: CodeFiles): Bytes {
+  const key = fileKey(nodeKey, EMPTY, CODE_MAC);
   const names = [...files.keys()].sort().join('\n');
   return createHmac('sha256', key).update(names).digest();
 }

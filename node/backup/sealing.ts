@@ -29,7 +29,7 @@ export const isSealedDirectory = (name: string): boolean => /^sealed-[\da-f]+$/.
 
 export const hasFiles = (directory: string): boolean => existsSync(directory) && readdirSync(directory).length > 0;
 
-const fileKey = ({ secret }: SecretKey, salt: Uint8Array, name: string): Uint8Array =>
+export const fileKey = ({ secret }: SecretKey, salt: Uint8Array, name: string): Uint8Array =>
   new Uint8Array(hkdfSync('sha256', secret, salt, `quorate/backup/1 ${name}`, KEY_BYTES));
 
 /** The name of `entry` is relative to `data/`. */

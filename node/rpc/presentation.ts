@@ -5,7 +5,7 @@
 
 import type { Rules } from '../../ledger/admission.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
-import { installedPayload, isOfInstalledModule } from '../../ledger/module/installed.ts';
+import { installedSchemaOf } from '../../ledger/module/installed.ts';
 import { leafToJson } from '../../ledger/module/json.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, decode } from '../../ledger/types/codec.ts';
@@ -41,8 +41,7 @@ export const presentValue = <T>(codec: Codec<T>, value: T): unknown => mapLeaves
 export type KnownOperations = Rules['operations'];
 
 function presentOperation({ kind, payload }: Operation, known: KnownOperations): ValueOf<typeof operationObject> {
-  const schema: Codec<unknown> | undefined =
-    known.get(kind)?.schema ?? (isOfInstalledModule(kind) ? installedPayload : undefined);
+  const schema: Codec<unknown> | undefined = known.get(kind)?.schema ?? installedSchemaOf(kind);
   const decoded = schema && decode(schema, payload);
   return { kind, payload: schema && decoded?.ok ? presentValue(schema, decoded.value) : null };
 }

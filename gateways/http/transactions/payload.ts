@@ -28,9 +28,9 @@ function checkedLeaf(shape: Shape, json: unknown): unknown {
 const CHECKED: Builder = { ...PLAIN, leaf: checkedLeaf };
 
 /** Throws a problem with the place of what is wrong. */
-export function valueOfJson(shape: Shape, json: unknown, pointer: string, builder: Builder = CHECKED): unknown {
+export function valueOfJson(shape: Shape, json: unknown, pointer: string): unknown {
   try {
-    return fromJson(shape, json, builder);
+    return fromJson(shape, json, CHECKED);
   } catch (error) {
     throw error instanceof Mismatch ? invalidAt(pointer + error.pointer, error.problem, error.hint) : error;
   }

@@ -17,6 +17,7 @@ import {
 } from '../../../ledger/types/codec.ts';
 import { tagPrefix } from '../../../ledger/types/domain-tags.ts';
 import { type ChainId, type Hash, hash, type Millis, type PublicKey, publicKey } from '../../../ledger/types/ids.ts';
+import { TIME_MAX } from '../../../ledger/types/timestamp.ts';
 import { SIGNATURE_BYTES } from '../../../ledger/types/transaction.ts';
 import { collectionName } from './collection.ts';
 
@@ -40,7 +41,7 @@ export const isKey = (key: string): boolean => KEY_PATTERN.test(key) && utf8(key
 export const keyText: Codec<string> = uninternedText(200, isKey, KEY_FORM);
 
 /** Up to the year 9999, so that it can be shown. */
-export const time: Codec<Millis> = uint(253_402_300_799_999);
+export const time: Codec<Millis> = uint(TIME_MAX);
 
 /** Names a version: who wrote it, and a counter that increases with each write of that writer, and is near the time. */
 export interface Dot {

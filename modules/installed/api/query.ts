@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { moduleNameOf } from '../../../ledger/module/installed.ts';
+import { moduleNameOf, QUERY_NAME, QUERY_NAME_FORM } from '../../../ledger/module/installed.ts';
 import { activeModules } from '../../../ledger/system/validators/module-change.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
@@ -34,10 +34,7 @@ export const queryMethod = ({ chain, state, installations }: Ports): Method =>
     summary: 'Answers a query of an installed module, from the state after a recent block.',
     notes: ['`state_getProof` proves each of `keys` at that `height`. The answer follows from those values alone.'],
     params: {
-      query: showing(
-        'counter.total',
-        text('the name of a query, such as counter.total', /^[a-z]{1,24}\.[a-zA-Z]{1,46}$/),
-      ),
+      query: showing('counter.total', text(QUERY_NAME_FORM, QUERY_NAME)),
       params: v.optional(note('As the query declares them; none by default.', showing({}, v.unknown()))),
       height: recentHeight,
     },

@@ -99,8 +99,10 @@ export function versionMethods({ state, node, installations }: Ports): Method[] 
       handler({ name }) {
         const view = state.newest();
         if (!namesIn(view).includes(name)) return err(unknownModule(view, name));
-        const versions = (moduleVersions.get(view, name) ?? []).map((each, i) => presentVersion(each, i + 1));
-        return ok({ ...present(view, name), versions });
+        const module = present(view, name);
+        const earlier = (moduleVersions.get(view, name) ?? []).slice(0, -1);
+        const versions = earlier.map((each, i) => presentVersion(each, i + 1)).concat(module.active ?? []);
+        return ok({ ...module, versions });
       },
     }),
     method({

@@ -1,9 +1,9 @@
 /** Whether a version of a module can follow another without losing, or misreading, what that has stored. */
 import { fromJson, toJson } from '../../../ledger/module/json.ts';
-import { FaultError, type Result } from '../../../ledger/types/errors.ts';
-import type { JsonValue } from '../../../ledger/types/json-value.ts';
+import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import {
+  type Attempt,
   columnsOf,
   type Declarations,
   type DeclaredEntry,
@@ -19,7 +19,7 @@ interface Running {
 
 interface Next {
   readonly declarations: Declarations;
-  attempt(form: string, migration: number | null, input: JsonValue): Result<JsonValue, string>;
+  readonly attempt: Attempt;
 }
 
 const limitOf = (shape: Shape): number => ('max' in shape ? shape.max : 'bytesMax' in shape ? shape.bytesMax : 0);

@@ -19,7 +19,7 @@ import { SIGNED_ATTRIBUTES, signedKind } from '../rules/signers.ts';
 import { partsIn } from './entries.ts';
 import type { Untyped } from './intrinsics.ts';
 import { charge } from './meter.ts';
-import { shapeIn } from './types.ts';
+import { isType, shapeIn, TYPE_EXPECTED } from './types.ts';
 import { type CheckedShape, copyOut } from './values.ts';
 
 const KIND_LENGTH_MAX = 48;
@@ -105,12 +105,8 @@ function plain({ accepts, form, ...shape }: CheckedShape, owner: string, depth =
 }
 
 function typeOf(type: unknown, owner: string): Shape {
-  try {
-    return plain(shapeIn(type), owner);
-  } catch (error) {
-    (error as Error).message = (error as Error).message.replace(/ is expected$/, ` is expected in ${owner}`);
-    throw error;
-  }
+  demand(isType(type), `${TYPE_EXPECTED} in ${owner}`);
+  return plain(shapeIn(type), owner);
 }
 
 function structOf(type: unknown, owner: string): Shape {

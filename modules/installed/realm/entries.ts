@@ -71,15 +71,20 @@ function keyOf(declared: Declared, parts: readonly unknown[]): string {
   return key;
 }
 
+/** The type of an entry's values after so many of its migrations. */
+const shapeAfter = (count: number, migrations: readonly Untyped[], last: CheckedShape): CheckedShape =>
+  count < migrations.length ? shapeIn(migrations[count].from) : last;
+
 /** A value is migrated whenever it is read, until it is written again. So an upgrade takes no time, whatever the state. */
 function valueIn({ shape, migrations }: Declared, { migrations: done, value }: StoredValue): unknown {
   assert(done <= migrations.length, 'a later version has written this value, with a migration that this one lacks');
-  const shapeAfter = (count: number): CheckedShape =>
-    count < migrations.length ? shapeIn(migrations[count].from) : shape;
   let json = value;
   for (let i = done; i < migrations.length; i++) {
     const { convert } = migrations[i];
-    json = binaryJsonOf(shapeAfter(i + 1), convert(storedIn(shapeAfter(i), json)));
+    json = binaryJsonOf(
+      shapeAfter(i + 1, migrations, shape),
+      convert(storedIn(shapeAfter(i, migrations, shape), json)),
+    );
   }
   return storedIn(shape, json);
 }
@@ -89,8 +94,7 @@ export function tryDeclared({ entry, migrations }: Untyped, at: number | null, i
   const parts = partsIn(entry);
   if (at === null) return pathOf(parts, input as readonly JsonValue[]);
   const { from, convert } = migrations[at];
-  const next = at + 1 < migrations.length ? shapeIn(migrations[at + 1].from) : parts.shape;
-  return jsonOf(next, convert(storedIn(shapeIn(from), input)));
+  return jsonOf(shapeAfter(at + 1, migrations, parts.shape), convert(storedIn(shapeIn(from), input)));
 }
 
 function get(this: unknown, _state: unknown, ...parts: unknown[]): unknown {

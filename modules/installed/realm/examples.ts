@@ -2,15 +2,11 @@
  * What a version's key functions and migrations return for made-up values. Types do not show when these change, and
  * stored values would then be lost or misread. So the next version has to repeat the examples.
  */
-import type { Result } from '../../../ledger/types/errors.ts';
 import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import { moduleAccount } from '../rules/calls.ts';
-import type { Declarations, Example } from '../rules/declarations.ts';
+import type { Attempt, Declarations, Example } from '../rules/declarations.ts';
 import { ROUNDS, sampleOf } from '../rules/samples.ts';
-
-/** Runs a migration of the entry with this form, or else its key function on a list of parts. It has no ledger. */
-export type Attempt = (form: string, migration: number | null, input: JsonValue) => Result<JsonValue, string>;
 
 const WORLD = { time: Date.UTC(2030, 0), addresses: ['one', 'other'].map(moduleAccount) };
 

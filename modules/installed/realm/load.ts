@@ -9,13 +9,13 @@ import { err, FaultError, ok, type Result } from '../../../ledger/types/errors.t
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { JsonRecord, JsonValue } from '../../../ledger/types/json-value.ts';
 import { hashOf, invalidModule, readBundle } from '../bundle/format.ts';
-import type { Declarations, Example } from '../rules/declarations.ts';
+import type { Attempt, Declarations, Example } from '../rules/declarations.ts';
 import { sign, signersIn } from '../rules/signers.ts';
 import { CALL_REFUSALS } from './contract.ts';
 import { describe } from './describe.ts';
 import { tryDeclared } from './entries.ts';
 import { emit } from './events.ts';
-import { type Attempt, examplesOf } from './examples.ts';
+import { examplesOf } from './examples.ts';
 import { listOf, newRecord, type Untyped } from './intrinsics.ts';
 import { link } from './link.ts';
 import { begin, STATE, type View, withModule } from './run.ts';

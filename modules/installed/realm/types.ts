@@ -12,6 +12,8 @@ import { expose, type Untyped } from './intrinsics.ts';
 import { namesIn } from './meter.ts';
 import { type CheckedShape, copyOut } from './values.ts';
 
+export const TYPE_EXPECTED = 'a type such as text(100) is expected';
+
 class Type {
   readonly #shape: CheckedShape;
 
@@ -19,8 +21,12 @@ class Type {
     this.#shape = shape;
   }
 
-  static shapeIn(type: Untyped): CheckedShape {
-    assert(typeof type === 'object' && type !== null && #shape in type, 'a type such as text(100) is expected');
+  static isType(type: unknown): type is Type {
+    return typeof type === 'object' && type !== null && #shape in type;
+  }
+
+  static shapeIn(type: unknown): CheckedShape {
+    assert(Type.isType(type), TYPE_EXPECTED);
     return type.#shape;
   }
 }
@@ -33,7 +39,7 @@ export function seal({ prototype }: { readonly prototype: object }, methods: obj
 
 seal(Type);
 
-export const { shapeIn } = Type;
+export const { isType, shapeIn } = Type;
 
 function limit(value: unknown, max = Number.MAX_SAFE_INTEGER): number {
   assert(

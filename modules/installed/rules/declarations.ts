@@ -1,5 +1,6 @@
 /** What a bundle declares, as plain JSON. Clients, gateways, exports and pages follow from it, and run no bundle. */
 import type { EventAttributes } from '../../../ledger/module/module.ts';
+import type { Result } from '../../../ledger/types/errors.ts';
 import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 
@@ -59,6 +60,9 @@ export interface Example {
   readonly input: JsonValue;
   readonly output: JsonValue;
 }
+
+/** Runs a migration of the entry with this form, or else its key function on a list of parts. It has no ledger. */
+export type Attempt = (form: string, migration: number | null, input: JsonValue) => Result<JsonValue, string>;
 
 /** By the name of each, its type. */
 export const columnsOf = (
