@@ -1376,6 +1376,7 @@ export interface NodeInfo {
     /** The number of messages, blocks and timers that the engine holds. */
     readonly itemsInMemory: number;
   };
+  readonly notReady?: readonly { readonly code: string; readonly message: string }[];
 }
 
 /** A connected node. */

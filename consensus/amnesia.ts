@@ -1,27 +1,27 @@
 /**
- * Recovery of a validator that has lost its vote record. Such a validator does not know what it signed, and a new vote
- * could contradict a lost one. It asks all nodes for their final height and stays silent until it knows a height above
+ * When a validator without a vote record may vote. Unless its host knows that the key is new, it may have signed votes
+ * that it no longer knows, and a new vote could contradict one. No answer of others shows that a network is new: those
+ * who know better may be down. So it asks all nodes for their status, and stays silent until it knows a height above
  * all its lost votes.
  *
- * Why it skips two heights: let h be the highest height at which it cast a lost vote. It worked on h only after h − 1
- * was decided by the commits of a quorum, and every honest member of that quorum had h − 2 final. A quorum of reports
- * that excludes this validator shares an honest validator with that quorum, so the highest of these reports is at least
- * h − 2. So once its own final height is at least the highest of these reports, all lost votes are at most two heights
- * above it. It leaves these two heights to the others and votes from the third.
+ * Let H be the height above its ledger's head. Suppose that a quorum of the validators of H, all with records, have
+ * answered since its start that they had not voted at H. That quorum shares an honest validator with any quorum that
+ * decides H, so H was undecided when the record was lost. Nobody votes above a height that is undecided, so no lost
+ * vote lies above H. The validator leaves H to the others, and votes from H + 1.
  *
- * Its own ledger determines whose reports count. That ledger may start at genesis again, whose validators may have left
- * long ago and know nothing of later votes. Therefore the validator concludes nothing before its ledger has caught up
- * with the final heights that a quorum reports. Then the reports of the validators of the next height count. The
- * argument assumes one set of validators: if the set changes a lot within these heights, two quorums may not intersect.
+ * Both quorums are of the validators of H, so the validators may change in any way. And any number of them may lose
+ * their records: one that has recovered reports a record only once its final height has reached all its lost votes.
  */
 import type { Height, Millis, NodeId } from '../ledger/types/ids.ts';
 import type { ValidatorSet } from '../ledger/types/validator.ts';
-import { highestReachedBy, powerOf } from './quorum.ts';
+import { powerOf } from './quorum.ts';
 
-/** A validator's answer: its final height, and whether it has a vote record itself. */
+/** What a validator has answered. */
 export interface Report {
+  /** Its final height. */
   readonly height: Height;
-  readonly recorded: boolean;
+  /** It had cast no vote above this height at some time since this node started. null if it has no record. */
+  readonly votedUpTo: Height | null;
 }
 
 /** When the validator last answered. */
@@ -41,11 +41,8 @@ export const bindingRecord = <R extends { readonly votesFrom: Height; readonly h
   votesLost: boolean,
 ): R | null => (votesLost && stored !== null && stored.height < stored.votesFrom ? null : stored);
 
-/** How many heights above its own final height a recovering validator leaves to the others. */
-export const HEIGHTS_SKIPPED = 2;
-
-/** What a recovering validator bases its decision on. */
-export interface RecoveryInput<R extends Pick<Report, 'height'> = Pick<Report, 'height'>> {
+/** What a validator without a record bases its decision on. */
+export interface RecoveryInput<R extends Report = Report> {
   /** The validators of the height above `final`. */
   readonly validators: ValidatorSet;
   readonly quorum: number;
@@ -55,61 +52,53 @@ export interface RecoveryInput<R extends Pick<Report, 'height'> = Pick<Report, '
   readonly reports: ReadonlyMap<NodeId, R>;
   /** Whether the time for late answers is over. */
   readonly isWaitOver: boolean;
-  /**
-   * Whether to wait for late answers even if all validators known to this ledger have answered. Others may have been
-   * admitted since.
-   */
-  readonly shouldAwaitUnknown: boolean;
+  /** Whether the operator accepts that the validator may contradict a lost vote. */
+  readonly hasConsent: boolean;
+  /** Whether the key has never voted. */
+  readonly isNew: boolean;
 }
 
+/** Whether the other validators that have records, and had cast no vote above `height`, are a quorum. */
+function hasQuorumUpTo({ validators, quorum, self, reports }: RecoveryInput, height: Height): boolean {
+  return powerOf(validators, key => key !== self && (reports.get(key)?.votedUpTo ?? Infinity) <= height) >= quorum;
+}
+
+export const hasQuorumOfRecords = (input: RecoveryInput): boolean => hasQuorumUpTo(input, Number.MAX_SAFE_INTEGER);
+
+/** Whether the height above `final` was undecided when the record was lost, so that no lost vote lies above it. */
+export const boundsLostVotes = (input: RecoveryInput): boolean => hasQuorumUpTo(input, input.final);
+
 /**
- * Whether a recovering validator may vote at the next height although the other validators with records are no quorum.
- * This requires that a quorum including itself has answered, that each other validator has answered or had time to, and
- * that no report is higher than its own final height. If a validator reports blocks that it does not deliver, this one
- * keeps waiting: that validator may be the only one that still has them.
+ * Whether a quorum including this validator has answered, each other validator has answered or had time to, and no
+ * report is higher than its own final height. If a validator reports blocks that it does not deliver, this one keeps
+ * waiting: that validator may be the only one that still has them. With consent it always waits for late answers, as
+ * validators that its ledger does not know may have been admitted.
  */
-export function isCaughtUp({
-  validators,
-  quorum,
-  self,
-  final,
-  reports,
-  isWaitOver,
-  shouldAwaitUnknown,
-}: RecoveryInput): boolean {
+export function isCaughtUp({ validators, quorum, self, final, reports, isWaitOver, isNew }: RecoveryInput): boolean {
   for (const { height } of reports.values()) if (height > final) return false;
-  const answered = (key: NodeId) => key === self || reports.has(key);
+  const answered = (key: NodeId): boolean => key === self || reports.has(key);
   if (powerOf(validators, answered) < quorum) return false;
-  return isWaitOver || (!shouldAwaitUnknown && validators.every(({ key }) => answered(key)));
+  return isWaitOver || (isNew && validators.every(({ key }) => answered(key)));
 }
 
 /**
- * Returns the first height at which `self` may vote, or null while too little is known.
- *
- * - Normally only reports of validators with a vote record count, and they must form a quorum without `self`. This
- *   costs no availability: if they do not, the network cannot continue without `self` either, and the operator has to
- *   consent.
- * - At genesis nobody has a record. There a quorum that includes `self` starts the network, once it {@link isCaughtUp}.
- *   A validator that is a quorum alone is excluded: it may have produced blocks that nobody else knows, so no answer
- *   can show that its key never voted.
- * - With the operator's consent the same condition suffices at any height, but only if the others are no quorum. If
- *   they are, the network continues without `self`, and there is no reason to take the risk.
+ * Whether the validator may vote as soon as it {@link isCaughtUp}, without a bound on lost votes. That takes a new key
+ * or the operator's consent. Where the network `continues` without it, it does not take the risk, which a new key has
+ * too: a copy of its home from before the first start looks new each time that it is restored.
  */
-export function firstVoteHeight(input: RecoveryInput<Report>, consents: boolean): Height | null {
-  const { validators, quorum, self, final, reports } = input;
-  const others = validators.filter(each => each.key !== self);
-  const hasRecord = (key: NodeId) => reports.get(key)?.recorded === true;
-  const highestNegated = highestReachedBy(others, quorum, key =>
-    hasRecord(key) ? -reports.get(key)!.height : undefined,
-  );
-  // The lowest height that a quorum of reports does not exceed. Taking the highest report instead would let one liar
-  // silence this validator forever.
-  const quorumHeight = highestNegated === null ? null : -highestNegated;
+export function mayVoteAtOnce(
+  { validators, self, final, hasConsent, isNew }: RecoveryInput,
+  continues: boolean,
+): boolean {
+  if (isNew && final === 0) return true;
   // A key that is not a validator yet may be needed as soon as it is admitted.
-  const isDispensable = quorumHeight !== null && others.length < validators.length;
-  if (consents && !isDispensable) return isCaughtUp(input) ? final + 1 : null;
-  if (final > 0 || (quorumHeight !== null && quorumHeight > 0))
-    return quorumHeight !== null && quorumHeight <= final ? final + HEIGHTS_SKIPPED + 1 : null;
-  if (powerOf(validators, key => key === self) >= quorum) return null;
-  return isCaughtUp(input) ? 1 : null;
+  const isDispensable = continues && validators.some(({ key }) => key === self);
+  return (isNew || hasConsent) && !isDispensable;
+}
+
+/** Returns the first height at which the validator may vote, or null while too little is known. */
+export function firstVoteHeight(input: RecoveryInput): Height | null {
+  const open = input.final + 1;
+  if (mayVoteAtOnce(input, hasQuorumOfRecords(input))) return isCaughtUp(input) ? open : null;
+  return boundsLostVotes(input) ? open + 1 : null;
 }

@@ -212,16 +212,12 @@ export interface Resume {
   readonly header: Header;
   readonly config: Config;
   /**
-   * Permission to vote without a vote record, either from the operator (`node start --votes-lost`) or because the key
-   * is known never to have voted. The core then votes as soon as it has every block that any responding node reports
-   * and no new block has arrived for `viewTimeoutMsMax`. Without this permission, it first leaves some heights to the
-   * other validators (amnesia.ts), except at genesis.
+   * The operator's consent to vote without a vote record (`node start --votes-lost`). If the others are no quorum, the
+   * core then votes as soon as it has every block that any responding node reports and no new block has arrived for
+   * `viewTimeoutMsMax`. Without it, a core first leaves some heights to the other validators (amnesia.ts).
    */
   readonly votesLost: boolean;
-  /**
-   * Set together with `votesLost` if this key is a quorum alone and has never voted. The core then does not wait for
-   * validators that its ledger does not know.
-   */
+  /** Whether the host knows that this key has never voted. The core then needs no consent. */
   readonly isNew?: boolean;
 }
 
@@ -249,6 +245,8 @@ export interface Status {
   readonly votesFrom?: Height;
   /** Validators that report blocks which do not arrive. This one votes again when it has these blocks. */
   readonly awaited?: readonly NodeId[];
+  /** Set if this validator has lost its record, and those that answer it with theirs are no quorum. */
+  readonly isRecoveryBlocked?: true;
   /** View changes since the start. */
   readonly viewChanges: number;
   readonly equivocations: number;

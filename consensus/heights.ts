@@ -39,7 +39,7 @@ export function initialVotingState<M>(
     certificate: null,
     amnesic: self !== null && !isRecorded,
     hasConsent: votesLost,
-    shouldAwaitUnknown: votesLost && !isNew,
+    isNew: isNew && !votesLost,
     nonce: drawNonce(generator),
     isWaitOver: false,
     finalHeights: new Map(),
@@ -75,8 +75,7 @@ export function configure(state: VotingState, { validators, params }: Config, qu
   state.params = params ?? state.params;
   // Allow more time for answers: the new validators may know more than those asked so far, and whoever delivered this
   // block may have further ones.
-  if (state.amnesic && (state.shouldAwaitUnknown || !sameValidators(state.validators, validators)))
-    armAnswerTimer(state);
+  if (state.amnesic && (state.hasConsent || !sameValidators(state.validators, validators))) armAnswerTimer(state);
   state.validators = validators;
   state.quorum = quorumOf(totalPower(validators));
 }

@@ -39,11 +39,8 @@ export interface VotingState<M = unknown> extends CoreState<M> {
   amnesic: boolean;
   /** Whether the operator consents to voting without a vote record. */
   readonly hasConsent: boolean;
-  /**
-   * Whether a node with consent also waits for validators that its ledger does not know. Its ledger may start at
-   * genesis again while validators admitted later decide.
-   */
-  readonly shouldAwaitUnknown: boolean;
+  /** Whether the record is missing because the key has never voted. False with consent, which is more cautious. */
+  readonly isNew: boolean;
   nonce: number;
   /** Whether the time for late answers to a status request is over. */
   isWaitOver: boolean;

@@ -5,9 +5,10 @@
  */
 import { bool, struct, uint } from '../ledger/types/codec.ts';
 import { type Height, hash, height, type Millis, millis, type NodeId } from '../ledger/types/ids.ts';
-import { type Answered, firstVoteHeight } from './amnesia.ts';
+import { type Answered, firstVoteHeight, hasQuorumOfRecords, type RecoveryInput, type Report } from './amnesia.ts';
 import { allowAnswer, quarterTimeoutMs, recordFinalHeight } from './catch-up.ts';
 import { signerSignatures, type VoteCertificate, view } from './certificate.ts';
+import type { Status } from './core.ts';
 import { powerOf } from './quorum.ts';
 import { type Rng, u48 } from './rng.ts';
 import type { HeightState, VotingState } from './state.ts';
@@ -107,17 +108,25 @@ function onStall(state: HeightState): void {
   requestStatus(state, 'all');
 }
 
+type RecoveringState<R extends Report = Report> = VotingState & { readonly reports: ReadonlyMap<NodeId, R> };
+
 /**
  * Returns the validators for whose blocks a recovering validator still waits, although no further block has arrived in
- * time. It waits for blocks that a minority reports only at genesis or with the operator's consent.
+ * time. It waits for blocks that a minority reports only with a new key or the operator's consent.
  */
-export function awaitedValidators(state: VotingState & { readonly reports: HeightState['reports'] }): NodeId[] {
-  const { amnesic, hasConsent, isWaitOver, head, self, validators, quorum, reports } = state;
+function awaitedValidators(state: RecoveringState): NodeId[] {
+  const { amnesic, hasConsent, isNew, isWaitOver, head, self, validators, quorum, reports } = state;
   if (!amnesic || !isWaitOver) return [];
   const final = head.header.height;
   const reportsNoMore = (key: NodeId) => key === self || (reports.get(key)?.height ?? final + 1) <= final;
-  if (!hasConsent && (final > 0 || powerOf(validators, reportsNoMore) < quorum)) return [];
+  if (!hasConsent && (!isNew || powerOf(validators, reportsNoMore) < quorum)) return [];
   return [...reports].filter(([, { height }]) => height > final).map(([key]) => key);
+}
+
+/** Returns what a validator without a record waits for. */
+export function recoveryStatus(state: RecoveringState): Pick<Status, 'awaited' | 'isRecoveryBlocked'> {
+  const isBlocked = state.amnesic && !state.isNew && !hasQuorumOfRecords(recoveryInput(state, state.self!));
+  return { awaited: awaitedValidators(state), ...(isBlocked && { isRecoveryBlocked: true }) };
 }
 
 export function onAnswerTimeout(state: VotingState): void {
@@ -181,15 +190,23 @@ export function onStatus(state: HeightState, from: NodeId, { height, nonce, reco
   if (from === state.self) return;
   recordFinalHeight(state, from, height);
   if (!state.amnesic || nonce !== state.nonce || !isValidator(state, from)) return;
+  const previous = state.reports.get(from);
   // A validator that answers late may be connected to others that this ledger does not know. Give them time, too.
-  if (state.shouldAwaitUnknown && !state.reports.has(from)) armAnswerTimer(state);
-  state.reports = new Map(state.reports).set(from, { height, recorded, at: state.now });
+  if (state.hasConsent && previous === undefined) armAnswerTimer(state);
+  // Keep the lowest bound. If later answers replaced it, the height to catch up with would keep moving away.
+  const votedUpTo = recorded ? Math.min(previous?.votedUpTo ?? Infinity, height + 1) : null;
+  state.reports = new Map(state.reports).set(from, { height, votedUpTo, at: state.now });
 }
 
 /** Blocks that a validator reports keep a recovering one from starting anew, whichever engine has decided them. */
 export function onAhead(state: HeightState, { validator, height }: EventOf<unknown, 'ahead'>): void {
   if (state.amnesic && isValidator(state, validator))
-    state.reports = new Map(state.reports).set(validator, { height, recorded: false, at: state.now });
+    state.reports = new Map(state.reports).set(validator, { height, votedUpTo: null, at: state.now });
+}
+
+export function recoveryInput<R extends Report>(state: RecoveringState<R>, self: NodeId): RecoveryInput<R> {
+  const { head, validators, quorum, reports, isWaitOver, hasConsent, isNew } = state;
+  return { validators, quorum, self, final: head.header.height, reports, isWaitOver, hasConsent, isNew };
 }
 
 /**
@@ -201,18 +218,13 @@ export function recover<R extends { readonly votesFrom: Height }>(
   state: HeightState & { record: R },
   extraHeights = 0,
 ): void {
-  const { self, head, validators, quorum, reports, isWaitOver, shouldAwaitUnknown, hasConsent } = state;
-  if (!state.amnesic || self === null) return;
-  const final = head.header.height;
-  const first = firstVoteHeight(
-    { validators, quorum, self, final, reports, isWaitOver, shouldAwaitUnknown },
-    hasConsent,
-  );
+  if (!state.amnesic || state.self === null) return;
+  const first = firstVoteHeight(recoveryInput(state, state.self));
   if (first === null) return;
   state.amnesic = false;
   state.reports = new Map();
-  // A validator that starts at its next height starts at genesis or with the operator's consent, and skips no heights.
-  state.record = { ...state.record, votesFrom: first === final + 1 ? first : first + extraHeights };
+  // A validator that starts at the open height has a new key or the operator's consent, and skips no heights.
+  state.record = { ...state.record, votesFrom: first === state.instance.height ? first : first + extraHeights };
   state.isRecordChanged = true;
   setTimer(state, 'status', null);
 }

@@ -140,7 +140,7 @@ async function restore(file: string, { home, output }: Context): Promise<void> {
       ...(hasKeys ? [] : [`Copy the keys of the node to ${join(home, 'keys')}.`]),
       `Make sure that no other node runs with these keys. Then: quorate node start --home ${quoted(home)}`,
       'A validator votes again once the others show that it cannot contradict its earlier votes.',
-      'One that decides alone has nobody to ask: start it once with --votes-lost, which gives up all later blocks.',
+      'If they are no quorum without it, start it once with --votes-lost, which gives up the blocks that no running node has.',
     ].join('\n'),
   );
 }

@@ -14,12 +14,14 @@ import { foreignOwnedFiles, hasData } from '../../node/composition/preflight.ts'
 import { type Config, loadConfig } from '../../node/home/config.ts';
 import { genesisTimeFault, type Home, lastFault, loadGenesis, loadHome, loadKeys } from '../../node/home/home.ts';
 import { readStateFile, STATE_FILE } from '../../node/home/imported-state.ts';
+import { votedMarkerIn } from '../../node/home/key-use.ts';
 import { loadKeyFile, validatorKeyPath } from '../../node/home/keys.ts';
 import { faultOf } from '../fault.ts';
 import { runningPid } from '../network/process.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import { atFault, type Finding, fine, runCheck, truncatedList, warning } from './finding.ts';
 import { examineVault } from './vault.ts';
+import { examineVotes, WAITS } from './votes.ts';
 
 const WITHOUT_STAKING = warning('genesis', {
   code: 'GENESIS_WITHOUT_STAKING',
@@ -110,7 +112,7 @@ const FILES_NAMED_MAX = 3;
 const DRY_RUN_MS = 10_000;
 
 async function examineData(home: Home, readState: (state: StateReader) => void): Promise<Finding> {
-  const { path, dataDirectory, genesis, nodeKey, validator, votedMarker } = home;
+  const { path, dataDirectory, genesis, nodeKey, validator } = home;
   const { owner, paths } = foreignOwnedFiles(dataDirectory);
   if (paths.length > 0)
     return atFault('data', {
@@ -124,7 +126,13 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
     const known = `of this network, in ${dataDirectory}`;
     if (runningPid(path) !== null) return fine('data', known);
     const { dryRunStart } = await import('../../node/audit/store-verification.ts');
-    const read = await dryRunStart(home, DRY_RUN_MS, readState);
+    let hasRecord = true;
+    const read = await dryRunStart(home, DRY_RUN_MS, (state, isRecorded) => {
+      readState(state);
+      hasRecord = isRecorded;
+    });
+    const lost = examineVotes(home, hasRecord);
+    if (lost !== null) return lost;
     const unchecked = `it was not checked whether ${dataDirectory} can be opened`;
     if (read === 'no room')
       return warning('data', {
@@ -137,14 +145,14 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
       `${known}: it can be opened${read === 'whole' ? '' : `, as far as was checked within ${DRY_RUN_MS / 1_000} s`}`,
     );
   }
-  if (votedMarker !== null && existsSync(votedMarker))
+  const votedMarker = validator && votedMarkerIn(path);
+  if (votedMarker !== null)
     return atFault('data', {
       code: 'DATA_GONE',
       message: `there is no data in ${dataDirectory}, but ${votedMarker} says that this validator has voted`,
       hint:
         'if the data has a disk of its own, mount that before the node starts; if it is lost, start the node: ' +
-        'it fetches the blocks, and votes ' +
-        'again only once it can no longer contradict its lost votes',
+        `it fetches the blocks, and ${WAITS}`,
     });
   const key = publicKeyOf(nodeKey);
   const isNode = (of: PublicKey | undefined): boolean => genesis.nodes.some(node => node.key === of);
@@ -178,7 +186,7 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
         'correct genesis.json before the network begins; ' +
         'later the others vote the key in, with quorate validators propose add',
     });
-  return fine('data', 'none yet: the node will create it');
+  return examineVotes(home, false) ?? fine('data', 'none yet: the node will create it');
 }
 
 /** Returns the data directory or, if it does not exist yet, the nearest directory above it that does. */

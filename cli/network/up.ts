@@ -17,6 +17,8 @@ import { readiness } from './readiness.ts';
  * need a while, but after this time the log says what is wrong.
  */
 const READY_TIMEOUT_MS = 120_000;
+/** Validators that are connected answer each other within this time, also if they first compare their clocks. */
+const ANSWERS_MS = 10_000;
 const POLL_MS = 100;
 
 export interface UpNode extends NodeHome {
@@ -77,17 +79,19 @@ async function untilListening(node: StartingNode, signal: AbortSignal): Promise<
 async function untilReady(node: StartingNode, own: OwnNode, signal: AbortSignal): Promise<void> {
   let deadline = performance.now() + READY_TIMEOUT_MS;
   let blocksBehindMin = Number.POSITIVE_INFINITY;
+  let stuckAt = performance.now() + ANSWERS_MS;
   for (; ; await sleep(POLL_MS, undefined, { signal })) {
     if (hasEnded(node)) throw endedFault(node);
     const health = await readiness(own.url, own.fetch);
     if (health?.reasons.length === 0) return;
-    if (health && health.blocksBehind < blocksBehindMin) {
+    const isCatchingUp = health !== null && health.blocksBehind < blocksBehindMin;
+    if (isCatchingUp) {
       blocksBehindMin = health.blocksBehind;
       deadline = performance.now() + READY_TIMEOUT_MS;
     }
-    // It waits for its operator, not for other nodes.
-    const isStuck = health?.codes.includes('VOTES_LOST') ?? false;
-    if (isStuck || performance.now() > deadline)
+    // If a validator reaches a quorum and still says this, it waits for its operator.
+    if (isCatchingUp || health?.codes.join() !== 'VOTES_LOST') stuckAt = performance.now() + ANSWERS_MS;
+    if (performance.now() > Math.min(deadline, stuckAt))
       throw notReadyFault(node, health?.reasons.join(', ') ?? 'it does not answer');
   }
 }

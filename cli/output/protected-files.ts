@@ -21,7 +21,8 @@ const PLACES: readonly Place[] = [
   {
     what: 'belongs to a node',
     marks: ['keys/node.key', 'keys/validator.key', 'data/level'],
-    names: /^(keys|auth|data|config\.toml|genesis\.json|node\.(pid|log|fault)|[a-z]+\/[\da-f]{64}\.js)$/,
+    names:
+      /^(keys|auth|data|config\.toml|genesis\.json|node\.(pid|log|fault)|validator\.voted|[a-z]+\/[\da-f]{64}\.js)$/,
   },
   { what: 'belongs to a database', marks: ['CURRENT'], names: /^(CURRENT|LOCK|MANIFEST-\d+|\d+\.(ldb|log)|blobs)$/ },
   {

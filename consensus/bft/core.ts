@@ -49,11 +49,11 @@ import { isValidator } from '../state.ts';
 import { coreOf, dispatchMessage, type EventOf, type MessageHandlers, onWork, setTimer } from '../state-machine.ts';
 import {
   armStallTimer,
-  awaitedValidators,
   onAhead,
   onStatus,
   onStatusRequest,
   recover,
+  recoveryStatus,
   requestInitialStatus,
   STATUS_TIMER_HANDLERS,
 } from '../status.ts';
@@ -254,7 +254,7 @@ function status(state: State): Status {
     late: [...state.lostTurns.keys()].filter(key => isLate(state, key)),
     voting: mayVote(state),
     ...(state.futureRecord === null ? {} : { votesFrom: record.votesFrom }),
-    awaited: awaitedValidators(state),
+    ...recoveryStatus(state),
     viewChanges: state.viewChanges,
     equivocations: state.equivocations,
     held:

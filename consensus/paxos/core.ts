@@ -41,11 +41,11 @@ import { isValidator } from '../state.ts';
 import { coreOf, dispatchMessage, type EventOf, ignore, type MessageHandlers, onWork } from '../state-machine.ts';
 import {
   armStallTimer,
-  awaitedValidators,
   onAhead,
   onStatus,
   onStatusRequest,
   recover,
+  recoveryStatus,
   requestInitialStatus,
   STATUS_TIMER_HANDLERS,
 } from '../status.ts';
@@ -239,7 +239,7 @@ function status(state: State): Status {
     missing: hearsAllValidators(state) ? missingValidators(state, nextProposalAt(state)) : [],
     voting: mayVote(state, instance.height),
     ...(record.height > instance.height ? { votesFrom: Math.max(record.votesFrom, record.height) } : {}),
-    awaited: awaitedValidators(state),
+    ...recoveryStatus(state),
     viewChanges: state.leaderChanges,
     equivocations: state.equivocations,
     held:

@@ -1,15 +1,15 @@
 /**
  * Recovery of a server that has lost its record: it does not know whom it voted for or what it acknowledged. It asks
- * all servers for their status. Once a majority without itself has answered, counting only servers that have their
- * records, and its ledger has caught up with all answers, it takes the highest term M and the highest log end L of all
- * answers. It stays silent until the head of its ledger is one of these:
+ * all servers for their status, and waits until its ledger has a height L such that a majority of the servers of L + 1,
+ * all with records, have reported logs that end at L or below (../amnesia.ts). Let M be the highest term that was
+ * reported. It stays silent until the head of its ledger is one of these:
  *
  * - a block of a later term than M;
  * - a block of M, at least two heights above L.
  *
- * Why that is sufficient: leaders were elected and blocks committed by majorities, and each of these shares another
- * server with the majority that answered. So this server acknowledged blocks only in terms up to M. A block is built
- * only after the one below is committed, so the acknowledged blocks lie at L + 1 or below. Neither kind of head above
+ * Why that is sufficient: L + 1 was not committed when the record was lost, and a block is built only after the one
+ * below is committed. So the acknowledged blocks lie at L + 1 or below. Whoever led at L + 1 was elected by a majority
+ * of its servers, which shares one with those that answered, so it led in a term up to M. Neither kind of head above
  * can have been certified with a lost ack, and this server sends none now. So a majority without this server has that
  * head, in the same term or a later one. It follows that:
  *
@@ -17,66 +17,31 @@
  * - The majority that has that head elects no candidate without it, whatever this server votes.
  * - It no longer votes in any term that it has heard of.
  */
-import type { Height, NodeId } from '../../ledger/types/ids.ts';
-import type { ValidatorSet } from '../../ledger/types/validator.ts';
-import { type Answered, isCaughtUp, type RecoveryInput } from '../amnesia.ts';
-import { powerOf } from '../quorum.ts';
+import type { NodeId } from '../../ledger/types/ids.ts';
+import { type Answered, boundsLostVotes, type Report as HeightReport, type RecoveryInput } from '../amnesia.ts';
 import type { Head } from '../state.ts';
 import { type Position, termOfHead } from './log.ts';
 
-/** A server's answer to a status request. */
-export interface Report {
-  /** The server's final height. */
-  readonly height: Height;
+/** A server's answer to a status request. `votedUpTo` is the end of its log. */
+export interface Report extends HeightReport {
   readonly term: number;
-  /** The height of the last entry of its log. */
-  readonly lastHeight: Height;
-  readonly recorded: boolean;
 }
 
 export type Reports = ReadonlyMap<NodeId, Report & Answered>;
 
-/**
- * How many heights above the highest reported log end the ledger has to reach. Lost acks may reach one height above it.
- */
+/** How many heights above the horizon the ledger has to reach. Lost acks may reach one height above it. */
 export const HEIGHTS_SKIPPED = 2;
 
-/**
- * Returns the highest term and the highest log end that the other servers report, which bound this server's lost votes
- * and acks. Returns null while too little is known.
- */
-export function horizonOf(
-  validators: ValidatorSet,
-  quorum: number,
-  self: NodeId,
-  final: Height,
-  reports: ReadonlyMap<NodeId, Report>,
-): Position | null {
-  let horizon: Position = { term: 0, height: 0 };
-  const counts = (key: NodeId) => key !== self && reports.get(key)?.recorded === true;
-  if (powerOf(validators, counts) < quorum) return null;
-  for (const { height, term, lastHeight } of reports.values()) {
-    // The ledger has to catch up first: only then does it know the current validators.
-    if (height > final) return null;
-    horizon = { term: Math.max(horizon.term, term), height: Math.max(horizon.height, lastHeight) };
-  }
-  return horizon;
-}
+export const highestTerm = (reports: ReadonlyMap<NodeId, Report>): number =>
+  Math.max(0, ...reports.values().map(({ term }) => term));
+
+/** Returns M and L, which bound this server's lost votes and acks, or null while too little is known. */
+export const horizonOf = (input: RecoveryInput<Report>): Position | null =>
+  boundsLostVotes(input) ? { term: highestTerm(input.reports), height: input.final } : null;
 
 /** Whether the ledger's head lies so far above `horizon` that a new vote or ack cannot conflict with a lost one. */
 export function isBeyond(head: Head, horizon: Position): boolean {
   const term = termOfHead(head);
   if (term > horizon.term) return true;
   return term === horizon.term && head.header.height >= horizon.height + HEIGHTS_SKIPPED;
-}
-
-/**
- * Whether a server may vote again without a horizon: in a network at genesis, where nobody has a record, or with the
- * operator's consent. A server that is a majority alone always needs the consent, because it may have committed blocks
- * that nobody else knows.
- */
-export function canStartVoting(input: RecoveryInput, consents: boolean): boolean {
-  const { validators, quorum, self, final } = input;
-  if (!consents && (final > 0 || powerOf(validators, key => key === self) >= quorum)) return false;
-  return isCaughtUp(input);
 }

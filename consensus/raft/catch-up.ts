@@ -4,10 +4,11 @@
  */
 
 import type { BlockId, Height, NodeId } from '../../ledger/types/ids.ts';
+import { isCaughtUp, mayVoteAtOnce } from '../amnesia.ts';
 import { allowAnswer, quarterTimeoutMs, syncFrom, syncIfBehind } from '../catch-up.ts';
 import { type EventOf, send, setTimer } from '../state-machine.ts';
-import { armAnswerTimer, freshReports, requestStatus, type StatusRequest } from '../status.ts';
-import { canStartVoting, horizonOf, isBeyond } from './amnesia.ts';
+import { armAnswerTimer, freshReports, recoveryInput, requestStatus, type StatusRequest } from '../status.ts';
+import { highestTerm, horizonOf, isBeyond } from './amnesia.ts';
 import { lastOf, termOfHead } from './log.ts';
 import type { Decision, Message, StatusMessage } from './messages.ts';
 import { isValidator, markRecordChanged, type State } from './state.ts';
@@ -49,17 +50,19 @@ export function onStatus(state: State, from: NodeId, status: StatusMessage): voi
   recordFinalHeight(state, from, status.height);
   if (!state.amnesic || status.nonce !== state.nonce || !isValidator(state, from)) return;
   const previous = state.reports.get(from);
-  if (state.shouldAwaitUnknown && previous === undefined) armAnswerTimer(state);
+  if (state.hasConsent && previous === undefined) armAnswerTimer(state);
   // Keep the first answer of a server with a record. If later answers replaced it, the position to catch up with would
   // keep moving away.
-  const { height, term, lastHeight, recorded } = previous?.recorded ? previous : status;
-  state.reports = new Map(state.reports).set(from, { height, term, lastHeight, recorded, at: state.now });
+  const { height, recorded } = status;
+  const latest = { term: status.term, votedUpTo: recorded ? status.lastHeight : null };
+  const { term, votedUpTo } = recorded && previous !== undefined && previous.votedUpTo !== null ? previous : latest;
+  state.reports = new Map(state.reports).set(from, { height, term, votedUpTo, at: state.now });
 }
 
 /** Blocks that a server reports keep a recovering one from starting anew, whichever engine has decided them. */
 export function onAhead(state: State, { validator, height }: EventOf<Message, 'ahead'>): void {
   if (!state.amnesic || !isValidator(state, validator)) return;
-  const report = { height, term: 0, lastHeight: height, recorded: false, at: state.now };
+  const report = { height, term: 0, votedUpTo: null, at: state.now };
   state.reports = new Map(state.reports).set(validator, report);
 }
 
@@ -68,22 +71,20 @@ export function onAhead(state: State, { validator, height }: EventOf<Message, 'a
  * its first vote.
  */
 export function recover(state: State): void {
-  const { self, head, validators, quorum, reports, isWaitOver, shouldAwaitUnknown, hasConsent } = state;
+  const { self, head, reports } = state;
   if (!state.amnesic || self === null) return;
-  const final = head.header.height;
-  state.horizon ??= horizonOf(validators, quorum, self, final, reports);
+  const input = recoveryInput(state, self);
+  state.horizon ??= horizonOf(input);
   const { horizon } = state;
   if (horizon !== null && isBeyond(head, horizon)) {
     startVoting(state, Math.max(horizon.term, state.seenTerm), self);
     return;
   }
-  // With a live leader the operator's consent is not needed: a majority of every open set makes progress without this
-  // server, and its ledger will get beyond the horizon.
+  // With a live leader, a majority of every open set makes progress without this server, and its ledger will get beyond
+  // the horizon.
   const isLed = state.leader !== null && state.now < state.leaderContactAt + state.params.viewTimeoutMsMax;
-  if (hasConsent && isLed) return;
-  const input = { validators, quorum, self, final, reports, isWaitOver, shouldAwaitUnknown };
-  if (!canStartVoting(input, hasConsent)) return;
-  const term = Math.max(state.seenTerm, termOfHead(head), ...[...reports.values()].map(each => each.term));
+  if (!mayVoteAtOnce(input, isLed) || !isCaughtUp(input)) return;
+  const term = Math.max(state.seenTerm, termOfHead(head), highestTerm(reports));
   startVoting(state, term, term > 0 ? self : null);
 }
 
@@ -101,7 +102,7 @@ function startVoting(state: State, term: number, vote: NodeId | null): void {
 
 /** Repeats the status request of a recovering server. */
 export function onStatusTimeout(state: State): void {
-  if (state.horizon === null || state.hasConsent) {
+  if (state.horizon === null || state.hasConsent || state.isNew) {
     state.reports = freshReports(state, state.reports);
     requestStatus(state, 'all');
   }

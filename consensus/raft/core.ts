@@ -37,7 +37,7 @@ import {
   onWork,
   setTimer,
 } from '../state-machine.ts';
-import { awaitedValidators, onAnswerTimeout, requestInitialStatus } from '../status.ts';
+import { onAnswerTimeout, recoveryStatus, requestInitialStatus } from '../status.ts';
 import { catchUp, onAhead, onStatus, onStatusRequest, onStatusTimeout, recover, requestSync } from './catch-up.ts';
 import { message as codec, MESSAGE_BYTES_MAX, signed } from './codec.ts';
 import { adopt, countAcks, onDecision, replayEarly } from './commit.ts';
@@ -289,7 +289,7 @@ function status(state: State): Status {
     missing: missingValidators(state),
     voting: mayVote(state),
     ...(state.futureLog === null ? {} : { votesFrom: state.futureLog.base + 1 }),
-    awaited: awaitedValidators(state),
+    ...recoveryStatus(state),
     viewChanges: state.elections,
     equivocations: 0,
     held: acks + state.log.length + state.headers.size + state.verdicts.size + state.early.size + state.timers.size,

@@ -1,7 +1,6 @@
 /** Hosts the consensus engine: its clock, its driver, and the signer and the record of its votes. */
 
-import type { Event, Records, Resume, Status } from '../../consensus/core.ts';
-import { isQuorumAlone } from '../../consensus/quorum.ts';
+import type { Event, Resume, Status } from '../../consensus/core.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { createMonotonicClock } from '../clock.ts';
@@ -13,7 +12,7 @@ import { createDriver, type Driver, type HostEffect } from './driver.ts';
 import { createEnvelopes, type Envelopes } from './envelope.ts';
 import { detectForgottenVotes, type ForgottenVotes } from './forgotten-votes.ts';
 import type { HeldBlocks } from './held-blocks.ts';
-import { createOwnVotes } from './own-votes.ts';
+import { createOwnVotes, type OwnVotes } from './own-votes.ts';
 import type { AgreementPorts } from './ports.ts';
 import { configOf } from './registered-validators.ts';
 
@@ -52,22 +51,23 @@ export interface EngineBindings {
   checkQuorum(): void;
 }
 
-function resumeOf({ inForce, store, chain, votesLost }: AgreementPorts, self: NodeId | null, records: Records): Resume {
+const VOTES_MISSING =
+  'this validator has no record of its votes, and its key may have voted: it waits for a quorum of validators ' +
+  'with records, or for --votes-lost; if its data/ is only away, stop the node and put that back; ' +
+  'see "Lost votes" in docs/recovery.md';
+
+function resumeOf({ store, chain, votesLost }: AgreementPorts, votes: OwnVotes): Resume {
   const { id, header } = chain.head;
-  // A new validator has no votes that it may have forgotten. This node trusts an unused home directory only if it is
-  // a quorum by itself, so that there is no other validator to ask: a directory that was copied before its first
-  // start looks unused again each time the copy is restored.
-  const isNew = self !== null && isQuorumAlone(self, chain.head.validators, inForce.rule) && store.isUnused(self);
   return {
-    records,
+    records: votes.records(),
     blocks: store.recovered.pending
       .filter(block => block.header.height > header.height)
       .map(block => ({ id: block.id, header: block.header })),
     head: id,
     header,
     config: configOf(chain.rules, chain.head),
-    votesLost: votesLost || isNew,
-    isNew,
+    votesLost,
+    isNew: votes.missing() === 'new',
   };
 }
 
@@ -88,7 +88,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
   let isStopped = false;
   /** A new core must be told again. */
   let work: Event<unknown> = { type: 'work', since: null };
-  const votes = createOwnVotes(store, validator?.self ?? null, fatal);
+  const votes = createOwnVotes(store, validator, fatal);
 
   /** Creates a core that acts for `self`, and its driver. */
   function createRun(self: NodeId | null) {
@@ -109,10 +109,15 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
       perform: bindings.perform,
       fatal,
     });
-    return { self, core, driver, start: () => driver.start(resumeOf(ports, self, votes.records())) };
+    function start(): void {
+      const isWaiting = self !== null && ports.inForce.rule !== null && votes.missing() === 'lost' && !ports.votesLost;
+      if (isWaiting) log.warn({}, VOTES_MISSING);
+      driver.start(resumeOf(ports, votes));
+    }
+    return { self, core, driver, start };
   }
 
-  /** To the core, a takeover is a restart from the votes of the other node. */
+  /** To the core, a takeover is a restart from the votes of the other node. So is news about a key without votes. */
   function actFor(self: NodeId | null): void {
     if (isStopped) return;
     run.driver.stop();
@@ -134,6 +139,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
     hasWaited: !votes.hasRecord() && !home.config.validator.standby,
     // Block sync may deliver blocks before the engine has started.
     isVoting: () => (standby?.holdsLease() ?? true) && (isStarted ? run.core.status().voting : votes.hasRecord()),
+    isNew: () => run.self !== null && votes.missing() === 'new',
     hasBlock: votes.mayBeFor,
     // The engine stops first, so that no further vote is sent. The block that has revealed the missing votes is not
     // stored before the record is deleted.
@@ -150,6 +156,12 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
     nodeKey: home.nodeKey,
     log,
     refused: forgottenVotes.refused,
+    hasRecord: votes.hasRecord,
+    heardOfKey(use) {
+      const before = votes.missing();
+      votes.hear(use);
+      if (run.self !== null && votes.missing() !== before) actFor(run.self);
+    },
     signerAnswered: ports.signerAnswered,
     bound: bindings.bindingChanged,
   };

@@ -14,6 +14,8 @@ export interface ForgottenVotesPorts {
   readonly hasWaited: boolean;
   /** false while the validator knows that it may have forgotten votes and waits until it cannot contradict them. */
   isVoting(): boolean;
+  /** Whether the key is taken for one that has never voted. */
+  isNew(): boolean;
   /**
    * Whether this node's log has contained the block, or may have. The block is not final here yet. True for each block
    * that the node has voted for since it started, and for all blocks up to the greatest height that the log had then:
@@ -39,7 +41,7 @@ export interface ForgottenVotes {
 /**
  * Detects that this validator has forgotten votes: a certificate contains its vote for a block that it never had, or
  * its signer remembers a vote that contradicts the next one. A validator stores each block and vote before it signs. So
- * either `data/` is an older copy, such as a restored backup, or another process votes with the same key. In both cases
+ * either `data/` is an older copy, even one from before the first start, or another process votes with the same key. In both cases
  * the validator could equivocate.
  *
  * The first time, the record of votes is discarded and the validator waits until it cannot contradict a forgotten vote.
@@ -49,6 +51,7 @@ export function detectForgottenVotes({
   self,
   hasWaited,
   isVoting,
+  isNew,
   hasBlock,
   log,
   ...ports
@@ -67,11 +70,13 @@ export function detectForgottenVotes({
 
   return {
     certified({ height, block, signatures }, validators) {
+      if (isDone || self === null) return;
       // A single validator has no other one to wait for. It may download its own blocks from observers.
-      if (isDone || self === null || validators.length === 1 || hasBlock(height, block) || !isVoting()) return;
+      const isExpected = validators.length === 1 || hasBlock(height, block) || !isVoting();
+      if (isExpected && !isNew()) return;
       if (!signatures.some(({ index }) => validators[index]?.key === self)) return;
       isDone = true;
-      if (hasWaited) ports.fatal(keyRunsElsewhere(height, block));
+      if (hasWaited && !isNew()) ports.fatal(keyRunsElsewhere(height, block));
       else discard({ height, block }, 'this validator signed a block that its data does not know');
     },
     refused(reason) {

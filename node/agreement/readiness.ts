@@ -1,7 +1,7 @@
 /** Decides whether a node is ready: able to do its part in the network and to serve clients. */
 
 import type { Status } from '../../consensus/core.ts';
-import { isQuorumAlone, powerOf } from '../../consensus/quorum.ts';
+import { powerOf } from '../../consensus/quorum.ts';
 import { STARTING } from '../../consensus/state-machine.ts';
 import type { RegisteredValidator } from '../../ledger/system/validators/active-set.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
@@ -13,8 +13,8 @@ import type { Log } from '../log/log.ts';
 const INTERVAL_MS = 10_000;
 
 const NOT_VOTING =
-  'a validator that does not vote yet: it has no record of its votes, or an outdated one, ' +
-  'and waits for the other validators; ' +
+  'a validator that does not vote yet: it is new or has no record of its votes, ' +
+  'and first waits for blocks of the other validators; ' +
   'make sure that no other process has its key; ' +
   'if the network stands still meanwhile, see "Lost votes" in docs/recovery.md';
 
@@ -28,11 +28,11 @@ const fetchingBlocks = (votesFrom: Height): string =>
   'in a standby pair, start the other node, which has them; ' +
   'if no other node has these blocks, see "Lost votes" in docs/recovery.md';
 
-const NOT_VOTING_ALONE =
-  'a validator that decides alone and has no record of its votes, so that it could replace blocks that it has made: ' +
-  'connect a node that has these blocks, and wait until this node has fetched them; ' +
-  'then, or if its key never voted, start it once with --votes-lost ' +
-  '(see "Lost votes" in docs/recovery.md)';
+const VOTES_LOST =
+  'a validator that has no record of its votes and hears no quorum of validators that have theirs, ' +
+  'so that its votes could replace final blocks: if its data/ is only away, put that back; ' +
+  'otherwise make sure that no other process has its key, and start all nodes that have kept their data; ' +
+  'if those are no quorum, start it once with --votes-lost (first read "Lost votes" in docs/recovery.md)';
 
 const awaitingBlocks = (validators: string): string =>
   'a validator that does not vote yet: it waits for blocks that these validators report and do not deliver: ' +
@@ -78,8 +78,8 @@ export const UNREADY_CODES = {
   CLOCK_UNCHECKED: 'has just started, and does not vote until it has compared its clock with those of its peers',
   FETCHING_BLOCKS: 'has the record of its votes, and votes again when it has fetched the blocks that it lost',
   AWAITING_BLOCKS: 'does not vote until it has blocks that other validators report and do not deliver',
-  NOT_VOTING: 'has no record of its votes, or an old one, and waits for the other validators',
-  VOTES_LOST: 'decides alone and has no record of its votes: an operator has to act',
+  NOT_VOTING: 'is new or has no record of its votes, and waits for blocks of the other validators',
+  VOTES_LOST: 'has no record of its votes, and hears no quorum of validators that have theirs: an operator has to act',
   NO_PROGRESS: 'is connected to enough validators, but a block is overdue by a minute',
   BEHIND: 'is more blocks behind than the request allows',
 } as const;
@@ -91,7 +91,8 @@ export interface UnreadyReason {
 }
 
 /** What readiness depends on: the engine's status, and the node's view of the network. */
-export interface ReadinessInput extends Pick<Status, 'voting' | 'votesFrom' | 'awaited' | 'phase' | 'missing'> {
+export interface ReadinessInput
+  extends Pick<Status, 'voting' | 'votesFrom' | 'awaited' | 'isRecoveryBlocked' | 'phase' | 'missing'> {
   /** The node's validator key; null for an observer. */
   readonly self: NodeId | null;
   /** The validators that decide the next block. */
@@ -129,7 +130,12 @@ export const unreadyReasons = (input: ReadinessInput): readonly UnreadyReason[] 
     input.writeWaitMs < WRITE_WAIT_MS_MAX ? null : reason('DISK_STALLED', STALLED_DISK),
     input.signerFault === null ? null : reason('NO_SIGNER', withoutSigner(input.signerFault)),
     inactiveReason(input),
+    hasLostVotes(input) ? reason('VOTES_LOST', VOTES_LOST) : null,
   ].filter(found => found !== null);
+
+/** Without its signer, a validator can ask nobody. */
+const hasLostVotes = ({ isRecoveryBlocked, signerFault, self, validators }: ReadinessInput): boolean =>
+  isRecoveryBlocked === true && signerFault === null && validators.some(({ key }) => key === self);
 
 /** Returns why the rest of the network is on another chain than this node; null if it is not. */
 export const forkReasonOf = ({ phase, forkReason }: Pick<ReadinessInput, 'phase' | 'forkReason'>): string | null =>
@@ -157,7 +163,7 @@ function inactiveReason(input: ReadinessInput): UnreadyReason | null {
         'the node continues by itself when enough are back' +
         (idleMs < GONE_MS ? '' : '; if they are gone for good, see "A lost quorum" in docs/recovery.md'),
     );
-  if (!input.voting && input.signerFault === null) return silenceReason(self, input);
+  if (!input.voting && input.signerFault === null) return silenceReason(input);
   if (input.overdueMs < OVERDUE_MS) return null;
   const silent = namesOf(input, key => input.missing.includes(key));
   return reason(
@@ -185,16 +191,14 @@ function isolationReason(input: ReadinessInput, connected: ReadonlySet<NodeId | 
   );
 }
 
-/** Returns why a validator does not vote although it is connected to a quorum. */
-function silenceReason(self: NodeId, input: ReadinessInput): UnreadyReason {
+/** Returns why a validator does not vote although it is connected to a quorum; null if VOTES_LOST says it all. */
+function silenceReason(input: ReadinessInput): UnreadyReason | null {
   const { votesFrom, awaited = [] } = input;
   if (input.phase === STARTING.phase) return reason('CLOCK_UNCHECKED', CLOCK_UNCHECKED);
   if (votesFrom !== undefined) return reason('FETCHING_BLOCKS', fetchingBlocks(votesFrom));
   if (awaited.length > 0)
     return reason('AWAITING_BLOCKS', awaitingBlocks(namesOf(input, key => awaited.includes(key))));
-  return isQuorumAlone(self, input.validators, input.rule)
-    ? reason('VOTES_LOST', NOT_VOTING_ALONE)
-    : reason('NOT_VOTING', NOT_VOTING);
+  return hasLostVotes(input) ? null : reason('NOT_VOTING', NOT_VOTING);
 }
 
 const namesOf = ({ registered }: ReadinessInput, isNamed: (key: NodeId) => boolean): string =>

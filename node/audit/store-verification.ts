@@ -66,12 +66,13 @@ const TIME_UP = Symbol();
 /**
  * Runs the start of a node on a temporary copy of its data, for at most `forMs`. Changes nothing, and rejects with the
  * fault with which the start would fail. Resolves with `part` when the time was up first, and with `no room` when the
- * copy cannot be written to the directory for temporary files. `look` gets the final state, if the start gets so far.
+ * copy cannot be written to the directory for temporary files. `look` gets the final state, if the start gets so far,
+ * and whether the log has a record of votes.
  */
 export async function dryRunStart(
   home: Home,
   forMs: Millis,
-  look: (state: StateReader) => void,
+  look: (state: StateReader, hasRecord: boolean) => void,
 ): Promise<'whole' | 'part' | 'no room'> {
   const { genesis, dataDirectory } = home;
   const until = performance.now() + forMs;
@@ -87,7 +88,7 @@ export async function dryRunStart(
           const loadImported = () => loadImportedState(home.path, genesis);
           const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress, loadImported);
           await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore);
-          look(chain.final.tree);
+          look(chain.final.tree, store.recovered.records.size > 0);
         },
         progress,
       ),

@@ -32,7 +32,7 @@ export async function openLedger(context: Context) {
     indexes,
     accountHistory,
     retention: { keptMs },
-    votedMarker: home.votedMarker,
+    keyHome: home.validator && home.path,
     failed: fatal,
     synced: metrics.synced,
     damaged: error => requestFaults.record('database', error),

@@ -12,6 +12,7 @@ import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { checkEngine } from '../engines.ts';
 import { type Config, type Environment, loadConfig } from './config.ts';
+import { votedMarkerIn } from './key-use.ts';
 import { loadKey, loadKeyFile, validatorKeyPath } from './keys.ts';
 import { parseSignerAddress, type SignerAddress } from './settings.ts';
 import { uncheckedFault } from './unchecked-signatures.ts';
@@ -28,8 +29,6 @@ export interface Home {
   readonly validator: { readonly self: NodeId; readonly key: SecretKey | SignerAddress } | null;
   /** The absolute path of the directory with blocks and state. */
   readonly dataDirectory: string;
-  /** The file whose presence says that a validator key of this home has voted; null for an observer. */
-  readonly votedMarker: string | null;
 }
 
 /**
@@ -47,8 +46,7 @@ export function loadHome(home: string, environment: Environment): Home {
   if (retention) throw new FaultError(retention);
   if (config.validator.standby && config.validator.signer === null) throw standbyWithoutSigner();
   const keys = loadKeys(path, config);
-  const votedMarker = keys.validator && votedMarkerIn(path);
-  return { path, config, genesis, ...keys, dataDirectory: resolve(path, config.storage.directory), votedMarker };
+  return { path, config, genesis, ...keys, dataDirectory: resolve(path, config.storage.directory) };
 }
 
 /**
@@ -84,8 +82,6 @@ export function genesisTimeFault({ genesisTime }: Genesis, now: Millis): Fault |
   };
 }
 
-const votedMarkerIn = (home: string): string => join(home, 'keys', 'validator.voted');
-
 /**
  * Loads the keys of a home. Throws the faults of {@link loadKey}, KEY_FILE_MISSING if a validator has lost its key, as
  * it must not become an observer unnoticed, and KEY_BESIDE_SIGNER if a signer has the key and this home still has one.
@@ -99,10 +95,11 @@ export function loadKeys(home: string, config: Pick<Config, 'validator'>): Pick<
     return { nodeKey: loadKey(join(home, 'keys', 'node.key')), validator: { self: signer.key, key: address } };
   }
   const key = existsSync(validatorKey) ? loadKey(validatorKey) : null;
-  if (key === null && existsSync(votedMarkerIn(home)))
+  const votedMarker = votedMarkerIn(home);
+  if (key === null && votedMarker !== null)
     throw new FaultError({
       code: 'KEY_FILE_MISSING',
-      message: `there is no ${validatorKey}, but ${votedMarkerIn(home)} says that this validator has voted`,
+      message: `there is no ${validatorKey}, but ${votedMarker} says that this validator has voted`,
       hint:
         'set validator.signer if a signer has the key, or restore it from its backup; ' +
         'to become an observer, delete validator.voted',

@@ -33,7 +33,7 @@ import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { markUnused } from './unused-key.ts';
+import { markUnused } from './key-use.ts';
 
 const PREFIX = 'ed25519:';
 const VAULT_PREFIX = 'vault:';

@@ -3,16 +3,17 @@
 import type { ExternalKey } from '../../client/wallet/signing-key.ts';
 import type { Records, Write } from '../../consensus/core.ts';
 import { recordOf } from '../../consensus/record.ts';
-import type { Bytes } from '../../ledger/types/bytes.ts';
+import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { bytes, list, struct } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type ChainId, type PublicKey, publicKey } from '../../ledger/types/ids.ts';
+import type { KeyUse } from '../home/key-use.ts';
 import type { Log } from '../log/log.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
 import { isBindingPayload } from '../network/hello.ts';
 import type { Store } from '../storage/store.ts';
-import { judgeAnyEngine, PROMISES_MAX } from './judgement.ts';
-import { doneFrame, FRAME_BYTES_MAX, refusalFrame } from './wire.ts';
+import { isOfCrashVoter, judgeAnyEngine, PROMISES_MAX } from './judgement.ts';
+import { doneFrame, FRAME_BYTES_MAX, keyUseFrame, keyUseQuestion, refusalFrame } from './wire.ts';
 
 /** The promises that bind `key`. */
 const { recordIn, writeOf } = recordOf(
@@ -32,7 +33,7 @@ export const emptyRecord = (key: PublicKey): Write => writeOf({ key, promises: [
 interface GuardPorts {
   readonly chainId: ChainId;
   readonly key: ExternalKey;
-  readonly store: Pick<Store, 'persist'> & { readonly recovered: Pick<Store['recovered'], 'records'> };
+  readonly store: Pick<Store, 'persist' | 'keyUse'> & { readonly recovered: Pick<Store['recovered'], 'records'> };
   readonly log: Pick<Log, 'error'>;
 }
 
@@ -51,7 +52,11 @@ export function createGuard(ports: GuardPorts): (payload: Bytes, writes?: () => 
   let promises = promisesOf(self, store.recovered.records) ?? [];
   /** A hacked node could fill the disk with refusals, and the signer would have to stop. */
   const shouldLog = createLogThrottle();
+  const isUnused = (): boolean => store.keyUse(self) === 'unused';
+  /** A record without promises says nothing: it may have been begun for a key that was moved here. */
+  const keyUse = (): KeyUse => (promises.length > 0 ? 'voted' : isUnused() ? 'unused' : 'unknown');
   return async (payload, writes = () => []) => {
+    if (equalBytes(payload, keyUseQuestion(chainId))) return keyUseFrame(keyUse());
     if (isBindingPayload(chainId, payload)) return key.sign(payload).then(doneFrame, unavailableFrame);
     const verdict = judgeAnyEngine(chainId, promises, payload);
     if (!verdict.ok) {
@@ -59,7 +64,8 @@ export function createGuard(ports: GuardPorts): (payload: Bytes, writes?: () => 
         log.error({ reason: verdict.error }, 'refused to sign: see "A signer that does not sign" in docs/recovery.md');
       return refusalFrame(verdict.error);
     }
-    if (verdict.value !== promises) {
+    // A vote in an election is no promise that is kept here, but the key is not new after it.
+    if (verdict.value !== promises || (isUnused() && isOfCrashVoter(payload))) {
       await store.persist([writeOf({ key: self, promises: verdict.value }), ...writes()], []);
       promises = verdict.value;
     }

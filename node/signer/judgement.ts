@@ -32,6 +32,10 @@ const isAck = (payload: Bytes): boolean => tagOf(payload) === CRASH_ACK.tag;
 /** Whether a payload belongs to `raft` or `paxos`. */
 export const isOfCrashEngine = (payload: Bytes): boolean => isAck(payload) || CRASH_MESSAGE.test(tagOf(payload));
 
+/** Whether a payload of `raft` or `paxos` comes from a validator that takes part, such as a vote in an election. */
+export const isOfCrashVoter = (payload: Bytes): boolean =>
+  isOfCrashEngine(payload) && !/\/(status|status-request|decision)\/1$/.test(tagOf(payload));
+
 export const judgeAnyEngine: JudgeSigning = (chainId, promises, payload) => {
   if (tagOf(payload) === MOVED_TAG || (!isAck(payload) && isOfCrashEngine(payload)))
     return taggedBody(tagOf(payload) as Tag, chainId, payload) === null ? FOREIGN : ok(promises);

@@ -72,7 +72,7 @@ export async function startSigner(options: SignerOptions): Promise<RunningSigner
     await store.close();
   }
   try {
-    if (promisesOf(self, store.recovered.records) === null && !store.isUnused(self)) {
+    if (promisesOf(self, store.recovered.records) === null && store.keyUse(self) !== 'unused') {
       if (!votesLost) throw recordLost(home);
       // The consent is for the earlier signatures alone. From now on there is a record that can be lost.
       await store.persist([emptyRecord(self)], []);
@@ -102,7 +102,7 @@ const openRecord = (home: string, genesis: Genesis, failed: (error: unknown) => 
     indexes: NO_INDEXES,
     failed,
     segmentBytesMax: SEGMENT_BYTES_MAX,
-    votedMarker: join(home, 'keys', 'validator.voted'),
+    keyHome: home,
   });
 
 /** Begins the record of a new signer, for a key whose earlier votes its node remembers. */

@@ -6,12 +6,13 @@ import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { type Millis, type NodeId, publicKey } from '../../ledger/types/ids.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
+import type { KeyUse } from '../home/key-use.ts';
 import { type SignerAddress, signerAddressText } from '../home/settings.ts';
 import type { Log } from '../log/log.ts';
 import { createFrameReader, encodeFrames } from '../network/framing.ts';
 import { bindingPayload, type Hello, validatorBinding } from '../network/hello.ts';
 import { type Ask, createSigningQueue, type Sign, type SigningQueuePorts } from './signing-queue.ts';
-import { FRAME_BYTES_MAX, readAnswer } from './wire.ts';
+import { FRAME_BYTES_MAX, keyUseQuestion, readAnswer, readKeyUse } from './wire.ts';
 
 export interface Signer {
   readonly self: NodeId;
@@ -38,6 +39,10 @@ export interface SignerPorts extends Pick<SigningQueuePorts, 'chainId'> {
   signerAnswered(durationMs: Millis): void;
   /** The signer refuses a vote, because the validator has signed something that contradicts it. */
   refused(reason: string): void;
+  /** Whether this node has a record of its votes. If not, the signer is asked about the key on each connection. */
+  hasRecord(): boolean;
+  /** Gets the answer, before any message is signed on that connection. */
+  heardOfKey(use: KeyUse): void;
 }
 
 export function openSigner(ports: SignerPorts): Signer {
@@ -127,6 +132,12 @@ export function connectSigner(ports: SignerPorts, address: SignerAddress, extens
       binding = { key: self, signature };
       bound();
     });
+    if (ports.hasRecord()) return;
+    request(
+      keyUseQuestion(chainId),
+      answer => ports.heardOfKey(readKeyUse(answer)),
+      () => ports.heardOfKey('unknown'),
+    );
   }
 
   function ask(payload: Bytes, signed: (signature: Bytes) => void, onRefusal = lose): void {

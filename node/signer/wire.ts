@@ -3,7 +3,10 @@
  * begins with its public key. Then the node sends payloads to sign, and gets one answer for each, in the same order.
  */
 import { type Bytes, concatBytes, fromUtf8, utf8 } from '../../ledger/types/bytes.ts';
+import { tagPrefix } from '../../ledger/types/domain-tags.ts';
 import { err, ok, type Result } from '../../ledger/types/errors.ts';
+import type { ChainId } from '../../ledger/types/ids.ts';
+import { KEY_USES, type KeyUse } from '../home/key-use.ts';
 import { encodeFrames } from '../network/framing.ts';
 
 /** Limit of a frame in both directions. The longest payload that a validator signs has about 200 bytes. */
@@ -24,3 +27,8 @@ export function readAnswer(frame: Bytes, length: number | null): Result<Bytes, s
   if (frame[0] === REFUSED[0]) return err(fromUtf8(value) ?? 'without a reason');
   return frame[0] === DONE[0] && value.length === (length ?? value.length) ? ok(value) : null;
 }
+
+/** Asks whether the key has voted. It looks like bytes to sign, so a signer that does not know it refuses or signs it. */
+export const keyUseQuestion = (chainId: ChainId): Bytes => tagPrefix('quorate/signer/key-use/1', chainId);
+export const keyUseFrame = (use: KeyUse): Bytes => doneFrame(Uint8Array.of(KEY_USES.indexOf(use)));
+export const readKeyUse = (value: Bytes): KeyUse => (value.length === 1 && KEY_USES[value[0]!]) || 'unknown';

@@ -6,7 +6,7 @@ import { assert } from '../../ledger/types/assert.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import type { UnusedKey } from '../home/unused-key.ts';
+import type { KeyHistory } from '../home/key-use.ts';
 import { putBlock } from './block-store.ts';
 import { type GrowingBlockHistory, putFrontier } from './indexes/block-history.ts';
 import { type BlockEntries, computeEntries, putEntries } from './indexes/block-index.ts';
@@ -34,7 +34,7 @@ export interface WriterParts {
   readonly level: Level;
   readonly log: WriteAheadLog;
   readonly logState: LogState;
-  readonly unused: UnusedKey;
+  readonly keyHistory: KeyHistory;
   readonly names: NameIndex;
   /** The height from which on the history of accounts is kept; null if it is off. */
   readonly historyStart: Height | null;
@@ -69,12 +69,14 @@ export class StoreWriter {
   }
 
   async persist(writes: readonly Write[], blocks: readonly IdentifiedBlock[]): Promise<void> {
-    const { log, logState, unused } = this.#parts;
+    const { log, logState, keyHistory } = this.#parts;
+    const hadRecord = logState.records.size > 0;
     logState.persist(log.append, writes, blocks);
+    const beginsRecord = !hadRecord && logState.records.size > 0;
     const since = performance.now();
     await log.sync();
     this.writeBehind.voteSynced(performance.now() - since);
-    await unused.markUsed();
+    await keyHistory.markUsed(beginsRecord);
     this.checkpointIfDue().catch(this.#failed);
   }
 

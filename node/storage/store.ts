@@ -20,8 +20,8 @@ import type { Receipt } from '../../ledger/types/receipt.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { makeDirectory } from '../home/directory.ts';
 import { diskFault } from '../home/disk-faults.ts';
+import { type KeyUse, NO_KEY, readKeyHistory } from '../home/key-use.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
-import { readUnusedKey } from '../home/unused-key.ts';
 import { type BlockStore, openBlockStore, type StoredHeader, type TransactionPosition } from './block-store.ts';
 import { type AccountHistory, accountHistory, startHistory } from './indexes/account-history.ts';
 import { type BlockHistory, openBlockHistory } from './indexes/block-history.ts';
@@ -104,11 +104,8 @@ export interface Store extends BlockReaders, Pick<WriteBehind, 'totalStallMs'> {
    * voted for, and for all up to the greatest height that the log had when the node started.
    */
   hasLogged(height: Height, id: BlockId): boolean;
-  /**
-   * Whether this validator key was created together with this directory and has not been used to vote yet, here or
-   * elsewhere.
-   */
-  isUnused(key: PublicKey): boolean;
+  /** What `keyHome` knows about the votes of this validator key, here or with another data directory. */
+  keyUse(key: PublicKey): KeyUse;
   /**
    * Commits the next final block; blocks must be committed in order of height. It can be read at once. Resolves when
    * the store has capacity for the next block.
@@ -168,10 +165,10 @@ export interface StoreOptions {
   /** Which old blocks to delete. If undefined, none. */
   readonly retention?: RetentionOptions;
   /**
-   * Path of the file that marks the validator key next to it as used. It is written before the first vote leaves the
-   * node.
+   * The home of the validator key whose votes are stored here. The key is marked as used there before its first vote
+   * leaves the node, and records are deleted if it has begun later ones in another data directory.
    */
-  readonly votedMarker?: string | null;
+  readonly keyHome?: string | null;
   readonly segmentBytesMax?: number;
   readonly journalLimits?: JournalLimits;
   readonly createLogFile?: OpenLogFile;
@@ -263,8 +260,8 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
     const indexStarts = new Map<BlockIndex, Height>();
     for (const index of indexes.blocks) indexStarts.set(index, await startIndex(level, index));
     const historyStart = await startHistory(level, options.accountHistory);
-    const unused = await readUnusedKey(dataDirectory, options.votedMarker ?? null);
-    if (recovered.records.size > 0) await unused.markUsed();
+    const keyHistory = options.keyHome ? readKeyHistory(options.keyHome, dataDirectory) : NO_KEY;
+    if (recovered.records.size > 0) await keyHistory.markUsed(false);
     const blockHistory = openBlockHistory(level, blocks, options.damaged);
     const past = await openPastState(level, names, indexes.past, oldest);
     const journal = await openStateJournal(level, options.journalLimits);
@@ -273,7 +270,7 @@ async function recoverStore(dataDirectory: string, level: Level, options: StoreO
       level,
       log,
       logState,
-      unused,
+      keyHistory,
       names,
       historyStart,
       blockHistory,
@@ -297,8 +294,7 @@ interface Parts extends WriterParts {
 
 /** Puts the store together: the writer changes the log and the database, and everything else only reads them. */
 async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Promise<Store> {
-  const { level, oldest, blocks, names, historyStart, blockHistory, indexStarts, log, recovered, logState, unused } =
-    parts;
+  const { level, oldest, blocks, names, historyStart, blockHistory, indexStarts, log, recovered, logState } = parts;
   const indexedFrom = (index: BlockIndex): Height => Math.max(indexStarts.get(index)!, oldest());
   const state = openStateStore(level, parts.journal);
   const recent = recentBlocks(blocks.block);
@@ -309,6 +305,7 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
       ? null
       : accountHistory(names, indexes.histories, writeBehind, () => Math.max(historyStart, oldest()));
   await writer.checkpointIfDue();
+  if (parts.keyHistory.isRecordOutdated) await writer.clearRecords();
   return {
     recovered: {
       records: logState.records,
@@ -329,7 +326,7 @@ async function startStore(parts: Parts, { indexes, failed }: StoreOptions): Prom
     writeWaitMs: () => Math.max(log.syncWaitMs(), writeBehind.writingMs()),
     totalStallMs: () => writeBehind.totalStallMs(),
     hasLogged: logState.has,
-    isUnused: unused.matches,
+    keyUse: parts.keyHistory.useOf,
     get final() {
       return writer.committed;
     },

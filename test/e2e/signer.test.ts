@@ -1,13 +1,11 @@
 /** A validator whose key is with a signer: the signer fails, and a copy of the node's home uses the same signer. */
-import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, cpSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { stopNode } from '../../cli/network/process.ts';
 import { readiness } from '../../cli/network/readiness.ts';
-import { LAUNCHER } from '../../cli/package-paths.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
 import { eventually } from '../support/wait-until.ts';
 import { makePayment } from './load.ts';
@@ -23,26 +21,7 @@ import {
   type TestNode,
   waitForSameHead,
 } from './network.ts';
-
-/** Takes the key from the home of a node that has never run, and makes a home for its signer with it. */
-function separateKey({ directory }: TestNetwork, { home, validatorKey }: TestNode): string {
-  const signerHome = join(directory, 'signer');
-  mkdirSync(join(signerHome, 'keys'), { recursive: true });
-  cpSync(join(home, 'genesis.json'), join(signerHome, 'genesis.json'));
-  renameSync(join(home, 'keys', 'validator.key'), join(signerHome, 'keys', 'validator.key'));
-  renameSync(join(home, 'data'), join(signerHome, 'data'));
-  appendFileSync(
-    join(home, 'config.toml'),
-    `\n[validator]\nsigner = "${validatorKey}@${join(signerHome, 'signer.sock')}"\n`,
-  );
-  return signerHome;
-}
-
-function startSigner(home: string): ChildProcess {
-  const child = spawn(process.execPath, [LAUNCHER, 'signer', '--home', home], { stdio: 'ignore' });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  return child;
-}
+import { separateKey, startSigner } from './signer.ts';
 
 /** Copies the home of a stopped node, for a second node with addresses of its own. */
 async function copyHome({ directory }: TestNetwork, { home }: TestNode): Promise<TestNode> {

@@ -71,7 +71,7 @@ it.for(['pbft', 'raft'])(
     expect(await stopNode(node.home)).toBe('stopped');
     rmSync(join(node.home, 'data'), { recursive: true });
     // Waiting longer would not help.
-    await expect(networkUp(network.directory)).rejects.toThrow(/decides alone and has no record of its votes/);
+    await expect(networkUp(network.directory)).rejects.toThrow(/has no record of its votes and hears no quorum/);
     expect(await stopNode(node.home)).toBe('stopped');
     await start(node, 'ready', '--votes-lost');
     expect((await pay()).height).toBe(1);

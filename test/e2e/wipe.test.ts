@@ -5,7 +5,6 @@ import { logPath, stopNode } from '../../cli/network/process.ts';
 import { readiness } from '../../cli/network/readiness.ts';
 import type { Block } from '../../client/api.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
-import { HEIGHTS_SKIPPED } from '../../consensus/amnesia.ts';
 import { LONG } from '../support/long.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';
@@ -26,6 +25,9 @@ import {
   type TestNode,
   waitForSameHead,
 } from './network.ts';
+
+/** The heights above the reported ones that a validator without a record leaves to the others. */
+const HEIGHTS_SKIPPED = 2;
 
 interface Scenario {
   readonly network: TestNetwork;

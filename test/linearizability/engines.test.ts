@@ -26,7 +26,7 @@ function runUnderFaults(engine: string, seed: number): { readonly world: World; 
   const watch = (world: World): void => {
     results.push({ world, clients: startClients(world, 'linearizable') });
   };
-  runTrial(engine, seed, { faultMs: durationOf(engine), watch });
+  runTrial(engine, seed, { faultMs: durationOf(engine), losesDisks: false, watch });
   return results[0]!;
 }
 

@@ -177,8 +177,8 @@ export const PBFT_MUTANTS: readonly Mutant[] = [
     engine: 'pbft',
     name: 'votes one height too early after the loss of its record',
     file: 'consensus/amnesia.ts',
-    find: 'export const HEIGHTS_SKIPPED = 2;',
-    replace: 'export const HEIGHTS_SKIPPED = 1;',
+    find: 'boundsLostVotes(input) ? open + 1 : null',
+    replace: 'boundsLostVotes(input) ? open : null',
     killedBy: unit(
       'pbft/follow',
       'past genesis: needs a quorum without itself, and skips two heights above the highest report',

@@ -10,6 +10,7 @@ import { COLLECTION_MUTANTS } from './collections.ts';
 import { PAXOS_MUTANTS, RAFT_MUTANTS } from './crash-engines.ts';
 import { DEAL_MUTANTS } from './deals.ts';
 import { HANDOVER_MUTANTS } from './handover.ts';
+import { LOST_DISK_MUTANTS } from './lost-disks.ts';
 import { MEMBER_MUTANTS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PBFT_MUTANTS } from './pbft.ts';
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
   ...PAXOS_MUTANTS,
   ...HANDOVER_MUTANTS,
+  ...LOST_DISK_MUTANTS,
   ...CLOCK_MUTANTS,
   ...SUCCESSION_MUTANTS,
   ...DEAL_MUTANTS,

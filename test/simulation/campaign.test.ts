@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { LONG } from '../support/long.ts';
 import { engineNames, runCampaign, type Summary } from './campaign.ts';
 import { excessive, HANDOVER, profileOf } from './engine-profiles.ts';
+import { FAULTS } from './fault-injection.ts';
 import type { Outcome } from './outcome.ts';
 import { ddmin, regressions } from './shrink.ts';
 import { addOutcome, newTally } from './tally.ts';
@@ -13,13 +14,21 @@ import { runTrial } from './trial.ts';
 const SUBMITTED_MIN = 100;
 /** Too few for the required coverage, and for the average numbers of messages. */
 const FEW_SEEDS = 15;
+/** The other runs need not be live, and have their own test. */
+const TOLERATED_FAULTS = new Set(FAULTS.filter(each => each !== 'lost disks'));
 
 describe.each([...engineNames, HANDOVER])('%s in the simulator', engine => {
   const profile = profileOf(engine);
   const { seeds, faultMs, requiredCoverage } = profile;
 
   async function expectSafeAndLive(count: number): Promise<Summary> {
-    const summary = await runCampaign({ engine, first: 1, seeds: count, jobs: count > 200 ? 2 : 1 });
+    const summary = await runCampaign({
+      engine,
+      first: 1,
+      seeds: count,
+      only: TOLERATED_FAULTS,
+      jobs: count > 200 ? 2 : 1,
+    });
     expect(summary.failure).toBeNull();
     expect(summary.submittedMin).toBeGreaterThanOrEqual(SUBMITTED_MIN * (faultMs / 60_000));
     return summary;

@@ -35,6 +35,8 @@ export type CoveragePoint =
   | 'lie refused'
   | 'forged block refused'
   | 'votes again after a wipe'
+  | 'validators changed'
+  | 'stopped by lost disks'
   | 'fork'
   | 'reorganisation'
   | 'transactions returned to the mempool'

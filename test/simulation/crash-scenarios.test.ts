@@ -4,8 +4,9 @@ import { propose } from '../../ledger/system/validators/propose.ts';
 import { vote } from '../../ledger/system/validators/vote.ts';
 import { certifyingEngines } from './engine-profiles.ts';
 import { operationOf, operatorOf } from './ledger-model.ts';
+import { submitOperation } from './operators.ts';
 import { crash, type Replica, start, tip } from './replica.ts';
-import { measureBlockTime, startWorld, submitOperation, submitTo, viewOf } from './scenario.ts';
+import { measureBlockTime, startWorld, submitTo, viewOf } from './scenario.ts';
 import { keyOf } from './stub-keys.ts';
 import { commonHeight, newWorld, run, startAll, type World } from './world.ts';
 

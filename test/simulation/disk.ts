@@ -39,6 +39,8 @@ export interface Disk {
   fullUntil: Millis;
   /** A bit of synced data has flipped. */
   isDamaged: boolean;
+  /** This is the disk that was created with the key. Only there does a missing record show that the key is new. */
+  isFirst: boolean;
 }
 
 export const newDisk = (): Disk => ({
@@ -50,9 +52,11 @@ export const newDisk = (): Disk => ({
   oracle: EMPTY_ORACLE,
   fullUntil: 0,
   isDamaged: false,
+  isFirst: true,
 });
 
-export const wipeDisk = (disk: Disk): void => void Object.assign(disk, newDisk(), { fullUntil: disk.fullUntil });
+export const wipeDisk = (disk: Disk): void =>
+  void Object.assign(disk, newDisk(), { fullUntil: disk.fullUntil, isFirst: false });
 
 export const dropDatabase = (disk: Disk): void =>
   void Object.assign(disk, { blocks: [], written: 0, checkpoint: 0, isDatabaseLost: true });

@@ -4,33 +4,23 @@ import { below, rng } from '../../consensus/rng.ts';
 import { configAfter } from '../../ledger/chain-config.ts';
 import { proposeEngine } from '../../ledger/system/validators/propose-engine.ts';
 import { proposeParameters } from '../../ledger/system/validators/propose-parameters.ts';
-import { vote } from '../../ledger/system/validators/vote.ts';
 import { VOTABLE_ENGINES } from '../../ledger/types/epoch.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
-import { operationOf, transactionOf } from './ledger-model.ts';
+import { operationOf } from './ledger-model.ts';
 import { injectAtChange } from './nemesis.ts';
-import { admit } from './replica.ts';
+import { putToVote } from './operators.ts';
 import { schedule, type World } from './world.ts';
 
 /** The longest pause between two proposals. Some follow each other at once, so that an epoch has hardly any blocks. */
 const PAUSE_MS_MAX = 12_000;
 const LOOK_AGAIN_MS = 500;
-/** Above the numbers of all transfers. */
-const FIRST_NUMBER = 4_000_000;
 
 export function changeEngines(world: World, forMs: number): void {
   const draw = rng(BigInt(world.seed), 10);
   const end = world.now + forMs;
   const voters = new Set<NodeId | null>();
-  let number = FIRST_NUMBER;
-
-  function submit(organisation: number, operation: Operation) {
-    const transaction = transactionOf(world.model, organisation, [operation], number++, world.now);
-    for (const replica of world.replicas) admit(world, replica, transaction);
-    return transaction.id;
-  }
 
   function nextProposal(): Operation {
     if (below(draw, 5) === 0) {
@@ -55,13 +45,7 @@ export function changeEngines(world: World, forMs: number): void {
       schedule(world, LOOK_AGAIN_MS, propose);
       return;
     }
-    const { length } = world.model.accounts;
-    const proposal = submit(below(draw, length), nextProposal());
-    // Once more, in case the proposal was not recorded yet.
-    for (const delayMs of [300, 2500])
-      schedule(world, delayMs, () => {
-        for (let i = 0; i < length; i++) submit(i, operationOf(vote, { proposal }));
-      });
+    putToVote(world, below(draw, world.model.accounts.length), nextProposal());
     schedule(world, below(draw, PAUSE_MS_MAX), propose);
   }
 

@@ -14,7 +14,7 @@ const FIRST_FAULTS = [
   ...(['equivocation', 'selective sending', 'invalid justification'] as const),
 ] as const;
 /** New faults go to the end of this list, so that the seeds in tests and documents keep their meaning. */
-const LATER_FAULTS = ['suspicion', 'wrong clock'] as const;
+const LATER_FAULTS = ['suspicion', 'wrong clock', 'lost disks', 'outage', 'late start', 'blackout'] as const;
 export const FAULTS = [...FIRST_FAULTS, ...LATER_FAULTS] as const;
 export type Fault = (typeof FAULTS)[number];
 

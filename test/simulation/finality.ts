@@ -1,5 +1,6 @@
 /** Applies final blocks in a simulated node, whether the engine decided them or block sync delivered them. */
 
+import { sameValidators } from '../../consensus/heights.ts';
 import { createAdmissionContext } from '../../ledger/admission.ts';
 import type { Candidate } from '../../ledger/chain.ts';
 import { epochOf } from '../../ledger/chain-config.ts';
@@ -50,6 +51,11 @@ export function finalise(
       if (epoch?.after === height) {
         if (!world.checks.decided.has(height)) recordCoverage(world.checks, `to ${epoch.engine}`);
         world.onEngineChange(replica);
+      }
+      if (!world.checks.decided.has(height)) {
+        const changesValidators = !sameValidators(previous.validators, chain.final.validators);
+        if (changesValidators) recordCoverage(world.checks, 'validators changed');
+        world.onDecided(replica, height, changesValidators);
       }
       onFinal(world.checks, world.model, ruleIn(epochOf(previous), world.profile.module.spec.certificate), {
         parent: { id: previous.id, height: previous.header.height },

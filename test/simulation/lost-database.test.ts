@@ -44,6 +44,7 @@ it.each(enginesWithFinality)(
       let count = () => 0;
       runTrial(engine, seed, {
         faultMs: FAULT_MS,
+        losesDisks: false,
         watch(world) {
           count = deleteDatabases(world);
         },

@@ -106,7 +106,7 @@ const pickReplica = ({ replicas }: World, draw: (bound: number) => number): Repl
 const pickLink = (world: World, draw: (bound: number) => number): string =>
   linkKey(pickReplica(world, draw).slot, pickReplica(world, draw).slot);
 
-function partition(world: World, draw: (bound: number) => number): void {
+export function partition(world: World, draw: (bound: number) => number): void {
   separate(
     world,
     world.replicas.map(() => draw(2)),
@@ -143,7 +143,7 @@ function suspectLeader(world: World, draw: (bound: number) => number): void {
   for (const replica of world.replicas) if (draw(3) > 0) suspect(world, replica, leader, draw(SUSPICION_MS_MAX));
 }
 
-function restartAfter(world: World, replica: Replica, ms: number): void {
+export function restartAfter(world: World, replica: Replica, ms: number): void {
   crash(world, replica);
   schedule(world, ms, () => {
     if (replica.runtime === null) start(world, replica);
@@ -165,8 +165,8 @@ function crashLoop(world: World, draw: (bound: number) => number): void {
   }
 }
 
-/** Wipes a disk, unless that would exceed the faults that the engine tolerates. */
-function loseDisk(world: World, draw: (bound: number) => number, replica = pickReplica(world, draw)): void {
+/** Wipes a disk, if the run allows that. */
+export function loseDisk(world: World, draw: (bound: number) => number, replica = pickReplica(world, draw)): void {
   if (!canLoseDisk(world, replica)) return;
   wipe(world, replica);
   schedule(world, 10 + draw(DOWN_MS_MAX), () => {
@@ -188,11 +188,11 @@ function damageLog(world: World, draw: (bound: number) => number): void {
 }
 
 /**
- * Whether a replica may lose its disk: always if it is an observer; a validator only if the others are a quorum without
- * it, all of them vote, and none is Byzantine.
+ * Whether a replica may lose its disk. In a run that has to make progress, a validator may only if the others are a
+ * quorum without it, all of them vote, and none is Byzantine.
  */
-function canLoseDisk({ profile, replicas, genesis }: World, replica: Replica): boolean {
-  if (replica.key === null) return true;
+function canLoseDisk({ profile, replicas, genesis, faults }: World, replica: Replica): boolean {
+  if (replica.key === null || faults.losesAnyDisk) return true;
   const { validators } = genesis.state;
   const rule = profile.strictestRule;
   if (rule === null || !profile.canSurviveWipe) return false;

@@ -143,10 +143,7 @@ export function start(world: World, replica: Replica): void {
     seed,
   });
   const held = createHeldBlocks();
-  const { header, validators } = chain.head;
-  // A sole validator never loses its disk in the simulator, so missing records mean that its key is new.
-  const isNew = !replica.votesLost && validators.length === 1;
-  const votesLost = replica.votesLost || isNew;
+  const { header } = chain.head;
   const pending = store.logState.pending().filter(each => each.header.height > header.height);
   for (const block of pending) held.keep(block);
   if (replica.incarnation > 0) recordCoverage(world.checks, 'restart');
@@ -176,8 +173,8 @@ export function start(world: World, replica: Replica): void {
       head: id,
       header,
       config: configOf(chain.rules, chain.head),
-      votesLost,
-      isNew,
+      votesLost: replica.votesLost,
+      isNew: replica.disk.isFirst && store.logState.records.size === 0,
     });
   };
   if (runtime.clocks === null) startEngine();

@@ -8,8 +8,9 @@ import { propose } from '../../ledger/system/validators/propose.ts';
 import { vote } from '../../ledger/system/validators/vote.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
-import { operationOf, transactionOf } from './ledger-model.ts';
-import { admit, crash, type Replica, start, submit, tip } from './replica.ts';
+import { operationOf } from './ledger-model.ts';
+import { submitOperation } from './operators.ts';
+import { crash, type Replica, start, submit, tip } from './replica.ts';
 import { commonHeight, newWorld, run, startAll, type World, type WorldOptions } from './world.ts';
 
 export const FOUR = [1, 1, 1, 1];
@@ -59,13 +60,6 @@ export const restart = (world: World, replica: Replica): void => {
   start(world, replica);
 };
 export const viewOf = (replica: Replica): number => replica.runtime!.core.status().view;
-
-/** Submits a transaction of an organisation to all nodes. Returns its id. */
-export function submitOperation(world: World, organisation: number, operation: Operation): TransactionId {
-  const transaction = transactionOf(world.model, organisation, [operation], nextNumber(world), world.now);
-  for (const replica of world.replicas) admit(world, replica, transaction);
-  return transaction.id;
-}
 
 /** Changes the validator set: the first organisation proposes the change and the others vote for it. */
 export function changeValidators(world: World, change: FirstChange, organisations: readonly number[]): void {

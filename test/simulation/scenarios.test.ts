@@ -343,6 +343,21 @@ function atViews(world: World, views: readonly number[]): void {
 }
 
 describe('membership', () => {
+  it.each(certifyingEngines)(
+    '%s: a new key that every block needs votes without consent, however late it starts',
+    engine => {
+      const world = newWorld({ engine, seed: 2, powers: [1, 1], initialValidators: [0] });
+      const [founder, newcomer] = world.replicas;
+      start(world, founder!);
+      run(world, 3000);
+      changeValidators(world, { type: 'add', key: keyOf(2), power: 1, ...operatorOf(1) }, [0]);
+      start(world, newcomer!);
+      run(world, 20_000);
+      measureBlockTime(world, 20_000);
+      expect(newcomer!.runtime!.chain.final.validators).toHaveLength(2);
+    },
+  );
+
   it('an observer votes immediately when it becomes a validator, and a removed validator keeps following', () => {
     const world = newWorld({ seed: 2, powers: FOUR, initialValidators: [0, 1, 2] });
     startAll(world);

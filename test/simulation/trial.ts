@@ -1,7 +1,8 @@
 /**
  * Runs one seed. In the first phase the network has faults that the seed determines, and only safety is checked. Then
  * the faults end for a core of the network, which has to make progress. Some runs end with a cold start. The seed also
- * determines which kinds of faults occur at all, so that rare combinations come up.
+ * determines which kinds of faults occur at all, so that rare combinations come up. Some runs lose more disks than an
+ * engine tolerates, and need not make progress.
  */
 
 import { sha256Hex } from '#crypto';
@@ -9,13 +10,14 @@ import type { CoreModule } from '../../consensus/core.ts';
 import { below, type Rng, rng } from '../../consensus/rng.ts';
 import { toHex, utf8 } from '../../ledger/types/bytes.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
-import { onHealed } from './checks.ts';
+import { onHealed, recordCoverage } from './checks.ts';
 import { drift, jump, steady } from './clock.ts';
 import { coldStart } from './cold-start.ts';
 import { changeEngines } from './engine-changes.ts';
 import { HANDOVER, type Profile, profileOf } from './engine-profiles.ts';
 import { drawExtent, drawNumber, type FaultInjector, newFaultInjector, shouldInject } from './fault-injection.ts';
 import { burst, isCaughtUp, newLoad } from './load.ts';
+import { drawFounders, startLosingDisks } from './lost-disks.ts';
 import { drawFaultRates, injectFaults } from './nemesis.ts';
 import { healNetwork } from './network.ts';
 import { onTick } from './node-checks.ts';
@@ -38,6 +40,8 @@ export interface TrialOptions {
   readonly faultMs?: number;
   /** If given, only these faults are injected: all of a kind, such as `crash`, or one by its name. */
   readonly only?: ReadonlySet<string> | null;
+  /** Whether this is a run of `lost-disks.ts`. By default the seed decides. */
+  readonly losesDisks?: boolean;
   /** Wraps the engine to plant a bug in it. */
   readonly injectBug?: (module: CoreModule<unknown>) => CoreModule<unknown>;
   /** Called with the simulated network before it starts. */
@@ -51,6 +55,10 @@ const BYZANTINE_PERMILLE = 120;
 const TWINS_PERMILLE = 400;
 /** Probability that the run ends with a cold start in which one clock is ahead. */
 const WRONG_CLOCK_PERMILLE = 250;
+/** Probability that a run loses any number of disks. */
+const LOST_DISKS_PERMILLE = 250;
+/** How long such a run goes on without faults, so that nodes which were apart meet. */
+const REUNION_MS = 10_000;
 const RETRY_MS = 1000;
 const TICK_MS = 6000;
 const RESTART_MS_MAX = 3000;
@@ -64,12 +72,17 @@ export function runTrial(engine: string, seed: number, options: TrialOptions = {
   const profile = profileOf(engine, seed);
   const faultMs = options.faultMs ?? profile.faultMs;
   const draw = rng(BigInt(seed));
-  const world = drawWorld({ ...profile, module: injectBug(profile.module) }, seed, draw, only, engine === HANDOVER);
+  const injector = newFaultInjector(seed, only);
+  const losesDisks =
+    options.losesDisks ?? (profile.canSurviveWipe && shouldInject(injector, 'lost disks', LOST_DISKS_PERMILLE, 0));
+  const tested = { ...profile, module: injectBug(profile.module) };
+  const world = drawWorld(tested, draw, injector, { hasLatestRules: engine === HANDOVER, losesDisks });
   if (engine === HANDOVER) changeEngines(world, faultMs);
   watch(world);
   const faultRates = drawFaultRates(draw);
   const burstIntervalMs = BURST_INTERVALS_MS[below(draw, BURST_INTERVALS_MS.length)]!;
-  startAll(world);
+  if (losesDisks) startLosingDisks(world, faultMs);
+  else startAll(world);
   const end = world.now + faultMs;
   const load = newLoad();
   while (world.now < end || !isCaughtUp(world, load)) {
@@ -79,8 +92,8 @@ export function runTrial(engine: string, seed: number, options: TrialOptions = {
     burst(world, load);
     injectFaults(world, faultRates);
   }
-  const recoveryMs = heal(world);
-  if (shouldInject(world.faultInjector, 'wrong clock', WRONG_CLOCK_PERMILLE, 0)) {
+  const recoveryMs = losesDisks ? reunite(world) : heal(world);
+  if (!losesDisks && shouldInject(world.faultInjector, 'wrong clock', WRONG_CLOCK_PERMILLE, 0)) {
     coldStart(world);
     expectProgress(world, world.replicas, 3_000_000);
   }
@@ -112,22 +125,22 @@ const sum = (powers: readonly number[]): number => powers.reduce((a, b) => a + b
 
 function drawWorld(
   profile: Profile,
-  seed: number,
   draw: Rng,
-  only: ReadonlySet<string> | null,
-  hasLatestRules: boolean,
+  injector: FaultInjector,
+  { hasLatestRules, losesDisks }: { readonly hasLatestRules: boolean; readonly losesDisks: boolean },
 ): World {
   const { shapes, faultModel, module } = profile;
   const powers = shapes[below(draw, shapes.length)]!;
   const observers = below(draw, 2);
-  const injector = newFaultInjector(seed, only);
+  const { seed } = injector;
   const byzantine = faultModel === 'byzantine' ? drawByzantine(injector, powers) : [];
   const twins = byzantine.filter(each => shouldInject(injector, 'twins', TWINS_PERMILLE, each));
   const world = newWorld({
     engine: module.spec.name,
     profile,
     seed,
-    powers,
+    // Among other validators, the Byzantine ones could have too much power.
+    ...drawFounders(draw, powers, !losesDisks || byzantine.length > 0),
     observers,
     withContracts: !hasLatestRules && seed % 4 === 0,
     withLatestRules: hasLatestRules || seed % 4 === 0,
@@ -157,6 +170,7 @@ function drawWorld(
     selectiveSendPermille: drawRate(300),
     equivocatePermille: drawRate(500),
     invalidJustificationPermille: drawRate(800),
+    losesAnyDisk: losesDisks,
     syncMs: below(draw, 20),
     flushDelayMs: FLUSH_DELAYS_MS[below(draw, FLUSH_DELAYS_MS.length)]!,
   } satisfies Partial<FaultSettings>);
@@ -177,17 +191,33 @@ function drawWorld(
   return world;
 }
 
-/**
- * Ends all faults and brings the clocks close to each other. May crash one more honest validator, if the others are a
- * quorum without it. Then checks that the others make progress, and returns how long that took.
- */
-function heal(world: World): number {
+/** Ends all faults, starts all nodes, and brings the clocks close to each other. */
+function restore(world: World): void {
   stopFaults(world);
   for (const replica of world.replicas) {
     if (replica.runtime === null) start(world, replica);
     else wake(replica);
     steady(replica.clock, world.now);
   }
+}
+
+/** Lets a network that may have stopped for good run without faults. Returns for how long. */
+function reunite(world: World): number {
+  restore(world);
+  const { decided } = world.checks;
+  const before = decided.size;
+  for (const replica of world.replicas) submit(world, replica, 2_000_000);
+  run(world, REUNION_MS);
+  if (decided.size === before) recordCoverage(world.checks, 'stopped by lost disks');
+  return REUNION_MS;
+}
+
+/**
+ * Restores the network. May crash one more honest validator, if the others are a quorum without it. Then checks that
+ * the others make progress, and returns how long that took.
+ */
+function heal(world: World): number {
+  restore(world);
   const healedAt = world.now;
   run(world, SETTLE_MS);
   const crashed =
@@ -246,6 +276,7 @@ function stopFaults(world: World): void {
   faults.invalidJustificationPermille = 0;
   world.onCrash = () => {};
   world.onEngineChange = () => {};
+  world.onDecided = () => {};
   for (const replica of world.replicas) if (replica.byzantine) wake(replica);
 }
 

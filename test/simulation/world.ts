@@ -54,6 +54,8 @@ export interface FaultSettings {
   equivocatePermille: number;
   /** A Byzantine node sends a message with an invalid justification. */
   invalidJustificationPermille: number;
+  /** Any disk may be lost at any time, so the network need not make progress (`lost-disks.ts`). */
+  losesAnyDisk: boolean;
   /** Duration of a sync. */
   syncMs: number;
   /** Delay until final blocks are flushed to the log. It is short in a real node, but engines must not rely on that. */
@@ -92,6 +94,8 @@ export interface World {
   onCrash: (replica: Replica) => void;
   /** Called when the last block of an engine has become final on a replica. */
   onEngineChange: (replica: Replica) => void;
+  /** Called with the first replica on which a block has become final. */
+  onDecided: (replica: Replica, height: Height, changesValidators: boolean) => void;
   /** Called with each packet that is sent, whether or not it arrives. */
   onPacketSent: (from: number, packet: Packet) => void;
   /** Follows the run for people; null if nobody watches. It must not change the world. */
@@ -179,6 +183,7 @@ export function newWorld(options: WorldOptions): World {
       withheldPacketPermille: 0,
       liePermille: 0,
       syncAttack: null,
+      losesAnyDisk: false,
       syncMs: 1,
       flushDelayMs: 20,
       selectiveSendPermille: 0,
@@ -187,6 +192,7 @@ export function newWorld(options: WorldOptions): World {
     },
     onCrash: () => {},
     onEngineChange: () => {},
+    onDecided: () => {},
     onPacketSent: () => {},
     observer: null,
     clockSync: null,

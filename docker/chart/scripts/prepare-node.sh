@@ -23,7 +23,7 @@ create_keys() {
 
 # The node can write its home, and a link there could make this script copy the signer's key.
 has_links() {
-  [ -L config.toml ] || [ -L genesis.json ] || [ -L genesis.new ] || [ -L data ] || [ -L data/unused-key ]
+  [ -L config.toml ] || [ -L genesis.json ] || [ -L genesis.new ] || [ -L data ]
 }
 
 # Gives a new node the public key and the socket of its signer. It can be interrupted, and run again.
@@ -31,9 +31,6 @@ name_signer() {
   if grep -q "@$SIGNER_HOME/" config.toml; then
     sed -i "s|@$SIGNER_HOME/signer.sock|@$SIGNER_SOCKET|" config.toml
   elif [ -e "$SIGNER_HOME/data/unused-key" ] && ! grep -q '^\[validator\]' config.toml; then
-    # Without the mark, the node would take itself for one that has lost its votes, and a new network would not begin.
-    mkdir -p -m 700 data
-    cp "$SIGNER_HOME/data/unused-key" data/
     read -r key < "$SIGNER_HOME/data/unused-key"
     printf '\n[validator]\nsigner = "%s@%s"\n' "$key" "$SIGNER_SOCKET" >> config.toml
   fi

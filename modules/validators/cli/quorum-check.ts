@@ -95,8 +95,8 @@ export async function checkQuorumConnected({ rpc, chainInfo, output }: SigningCo
       );
     else if (connectedPower(after) - power < quorum(powerOf(after)))
       output.note(
-        `${newcomer} will be needed for every block; if none is made then, because that node has started only ` +
-          'lately, start it once with --votes-lost, as "Lost votes" in docs/recovery.md says',
+        `${newcomer} will be needed for every block; if none is made then and that node reports VOTES_LOST, ` +
+          'start it once with --votes-lost, as "Lost votes" in docs/recovery.md says',
       );
   };
   if (!hasQuorum(before) || hasQuorum(after)) {

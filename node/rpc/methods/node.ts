@@ -79,6 +79,12 @@ const infoObject = named(
       v.boolean(),
     ),
     consensus: consensusObject,
+    notReady: note(
+      'Only for a node that cannot do its part: why, with the codes of `/health/ready`.',
+      v.optional(
+        v.array(v.object({ code: textLike('VOTES_LOST'), message: textLike('a validator that has no record') })),
+      ),
+    ),
   }),
 );
 
@@ -158,6 +164,7 @@ function getInfo(node: NodeReader): Method {
     result: infoObject,
     handler() {
       const info = node.info();
+      const notReady = [...node.unreadyReasons()];
       return ok({
         ...info,
         nodeKey: publicKeyText(info.nodeKey),
@@ -168,6 +175,7 @@ function getInfo(node: NodeReader): Method {
         rulesVersionMax: RULES_VERSION_MAX,
         startedAt: formatTimestamp(info.startedAt),
         consensus: presentConsensus(info.consensus),
+        ...(notReady.length > 0 && { notReady }),
       });
     },
   });

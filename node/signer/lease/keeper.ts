@@ -2,14 +2,14 @@
 
 import type { Records, Write } from '../../../consensus/core.ts';
 import { recordOf } from '../../../consensus/record.ts';
-import { type Bytes, EMPTY } from '../../../ledger/types/bytes.ts';
+import { type Bytes, EMPTY, equalBytes } from '../../../ledger/types/bytes.ts';
 import { decode, encode, option } from '../../../ledger/types/codec.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
 import type { Log } from '../../log/log.ts';
 import { createLogThrottle } from '../../log/log-throttle.ts';
 import { isBindingPayload } from '../../network/hello.ts';
 import { isOfCrashEngine } from '../judgement.ts';
-import { doneFrame, refusalFrame, TAKEN } from '../wire.ts';
+import { doneFrame, keyUseQuestion, refusalFrame, TAKEN } from '../wire.ts';
 import { createLease } from './lease.ts';
 import { type Claim, type ClaimAnswer, claimAnswer, isLeaseFrame, leaseRequest, votes } from './wire.ts';
 
@@ -86,8 +86,10 @@ export function createKeeper({ chainId, leaseMs, records, sign, log }: KeeperPor
         if (shouldLog('engine')) log.error({ code: 'SIGNER_ENGINE' }, NO_STANDBY);
         return null;
       }
-      if (joined.has(connection))
-        return lease.isHeldBy(connection) || isBindingPayload(chainId, frame) ? sign(frame, unsaved) : null;
+      if (joined.has(connection)) {
+        const needsLease = !isBindingPayload(chainId, frame) && !equalBytes(frame, keyUseQuestion(chainId));
+        return !needsLease || lease.isHeldBy(connection) ? sign(frame, unsaved) : null;
+      }
       if (joined.size > 0) return refusalFrame(TAKEN);
       // A node without a standby does not keep the record up to date.
       return sign(frame, () => {

@@ -30,7 +30,12 @@ interface Block {
 }
 
 /** Starts the core on top of the block `head` with what is on its disk. */
-export function start<M>(node: Harness<M>, head: Block, validators: ValidatorSet, votesLost = false): void {
+export function start<M>(
+  node: Harness<M>,
+  head: Block,
+  validators: ValidatorSet,
+  { votesLost = false, isNew = false } = {},
+): void {
   const blocks = [...node.disk.blocks].map(([id, header]) => ({ id, header }));
   const effects = node.core.start(node.now, {
     records: new Map(node.disk.records),
@@ -39,6 +44,7 @@ export function start<M>(node: Harness<M>, head: Block, validators: ValidatorSet
     header: head.header,
     config: { validators },
     votesLost,
+    isNew,
   });
   handleEffects(node, effects);
 }

@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf, sign, verify } from '#crypto';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
-import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
+import { type Bytes, concatBytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
+import { tagPrefix } from '../../../../ledger/types/domain-tags.ts';
 import { type ChainId, publicKey } from '../../../../ledger/types/ids.ts';
 import { loadHome } from '../../../../node/home/home.ts';
 import { loadKey } from '../../../../node/home/keys.ts';
@@ -14,7 +15,7 @@ import { bindingPayload } from '../../../../node/network/hello.ts';
 import { openSigner, type Signer, type SignerPorts } from '../../../../node/signer/signer.ts';
 import { doneFrame, refusalFrame } from '../../../../node/signer/wire.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
-import { CHAIN, createHome, start, vote } from '../../../unit/node/signer/fixtures.ts';
+import { CHAIN, createHome, RawNode, start, vote } from '../../../unit/node/signer/fixtures.ts';
 
 const keyIn = (home: string, name = 'validator') => loadKey(join(home, 'keys', `${name}.key`));
 
@@ -27,6 +28,8 @@ function connected(home: string, ports: Partial<SignerPorts> = {}): Signer {
     log: { info() {}, warn() {} },
     bound() {},
     signerAnswered() {},
+    hasRecord: () => true,
+    heardOfKey() {},
     refused: reason => expect.fail(reason),
     ...ports,
   });
@@ -85,6 +88,42 @@ it('a signer signs in order, and again after it was away; what was asked meanwhi
   expect(bound).toBe(1);
   expect(signerAnswered).toHaveBeenCalledTimes(6);
   signer.close();
+});
+
+async function keyUseAt(home: string) {
+  const { promise, resolve } = Promise.withResolvers();
+  const signer = connected(home, { hasRecord: () => false, heardOfKey: resolve });
+  return promise.finally(signer.close);
+}
+
+it.each([
+  ['a status', tagPrefix('quorate/raft/status/1', CHAIN), 'unused'],
+  ['a vote in an election', tagPrefix('quorate/raft/vote/1', CHAIN), 'unknown'],
+  ['a prepare', vote('prepare', 1, 0, 'a'), 'voted'],
+])('a node without a record learns what a new key has signed: %s', async (_, payload, use) => {
+  const home = await createHome();
+  let service = await start(home);
+  const node = new RawNode(home);
+  await node.next();
+  expect(await node.sign(payload)).toHaveLength(64);
+  await service.stop();
+  service = await start(home);
+  expect(await keyUseAt(home)).toBe(use);
+  await service.stop();
+});
+
+it.each([
+  ['refuses', refusalFrame('another tag')],
+  ['signs', doneFrame(new Uint8Array(64).fill(1))],
+])('a key is not taken for new if its signer %s the question', async (_, answer) => {
+  const home = await createHome();
+  const key = keyIn(home);
+  const authorisation = doneFrame(sign(key, bindingPayload(CHAIN, publicKeyOf(keyIn(home, 'node')))));
+  const server = await foreignSigner(home, doneFrame(encode(publicKey, publicKeyOf(key))), () =>
+    concatBytes(authorisation, answer),
+  );
+  expect(await keyUseAt(home)).toBe('unknown');
+  server.close();
 });
 
 it('neither end holds back small messages', async () => {

@@ -6,12 +6,10 @@ import { InvariantError } from '../../../../ledger/types/assert.ts';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
-import type { BlockId, NodeId } from '../../../../ledger/types/ids.ts';
-import { markUnused } from '../../../../node/home/unused-key.ts';
+import type { BlockId } from '../../../../ledger/types/ids.ts';
 import { UNDO_BLOCKS } from '../../../../node/storage/level/level.ts';
 import { createLogFile, type OpenLogFile } from '../../../../node/storage/log/file.ts';
 import { PENDING_BLOCKS_MAX } from '../../../../node/storage/log/pending-blocks.ts';
-import { keyOf } from '../../../simulation/stub-keys.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { finalize, GENESIS, makeBlock, makeChain } from '../../../unit/node/storage/chain.ts';
 import { interceptCompactions, open, stateOf, write } from '../../../unit/node/storage/fixtures.ts';
@@ -61,42 +59,6 @@ describe('the store', () => {
       expect(readdirSync(directory)).toEqual([]);
     },
   );
-
-  it('knows that a new key is unused, until a vote is durable', async () => {
-    const directory = temporaryDirectory();
-    const [key, other] = [1, 2].map(keyOf) as [NodeId, NodeId];
-    markUnused(directory, key);
-    await (await open(directory)).close();
-    const store = await open(directory);
-    expect([key, other].map(store.isUnused)).toEqual([true, false]);
-    await store.persist([write('vote', 'x')], []);
-    expect(readdirSync(directory)).not.toContain('unused-key');
-    expect(store.isUnused(key)).toBe(false);
-    await store.close();
-    // The node was killed between the two writes: the vote counts.
-    markUnused(directory, key);
-    const again = await open(directory);
-    expect(again.isUnused(key)).toBe(false);
-    expect(readdirSync(directory)).not.toContain('unused-key');
-    await again.close();
-  });
-
-  it('does not take a key for unused that has voted with another directory, if the marker beside the key can be written', async () => {
-    const [keys, elsewhere, made] = [temporaryDirectory(), temporaryDirectory(), temporaryDirectory()];
-    const key = keyOf(1) as NodeId;
-    markUnused(made, key);
-    const isNewAfterVote = async (votedMarker: string) => {
-      const voting = await open(elsewhere, { votedMarker });
-      await voting.persist([write('vote', 'x')], []);
-      await voting.close();
-      const store = await open(made, { votedMarker });
-      await store.close();
-      return store.isUnused(key);
-    };
-    // Nobody can write there, not even root.
-    expect(await isNewAfterVote('/sys/validator.voted')).toBe(true);
-    expect(await isNewAfterVote(join(keys, 'validator.voted'))).toBe(false);
-  });
 
   it('returns the same block before and after it is written to the database', async () => {
     const store = await open(temporaryDirectory());
@@ -351,7 +313,9 @@ describe('the store', () => {
     expect([opened, closed]).toEqual([1, 1]);
     // The mark of an unused key is read after the log was started.
     mkdirSync(join(directory, 'unused-key'));
-    await expect(open(directory, { createLogFile: createFile(false) })).rejects.toMatchObject({ code: 'STORE_FAILED' });
+    await expect(open(directory, { keyHome: directory, createLogFile: createFile(false) })).rejects.toMatchObject({
+      code: 'STORE_FAILED',
+    });
     expect([opened, closed]).toEqual([2, 2]);
   });
 

@@ -41,6 +41,7 @@ export interface Setup {
   readonly head?: StubBlock;
   readonly disk?: CoreHarness['disk'];
   readonly votesLost?: boolean;
+  readonly isNew?: boolean;
   readonly now?: Millis;
   readonly loopback?: boolean;
   /** If false, the core starts without a vote record. By default it has one and may vote at once. */
@@ -58,7 +59,6 @@ export function startCore(setup: Setup = {}): CoreHarness {
     now = T0,
     loopback = true,
     recorded = true,
-    votesLost = false,
   } = setup;
   const core = engine.create({ self, chainId: CHAIN_ID, params: { ...PARAMS, ...params }, seed: 1n });
   const records = recorded ? new Map(emptyRecords('pbft', head.header.height + 1)) : new Map<string, Bytes>();
@@ -77,7 +77,7 @@ export function startCore(setup: Setup = {}): CoreHarness {
     loopback: loopback ? message => deliver(node, self!, message) : null,
   };
   names.set(head.id, 'head');
-  start(node, head, validators, votesLost);
+  start(node, head, validators, setup);
   return node;
 }
 

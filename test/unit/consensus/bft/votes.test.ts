@@ -181,66 +181,55 @@ describe('the first height to vote at after the loss of the vote record', () => 
   const set = equals(4);
   const self = keyOf(1);
   const reports = (...each: (readonly [number, number, boolean?])[]): ReadonlyMap<NodeId, Report> =>
-    new Map(each.map(([i, height, recorded = true]) => [keyOf(i), { height, recorded }]));
+    new Map(
+      each.map(([i, height, recorded = true]) => [keyOf(i), { height, votedUpTo: recorded ? height + 1 : null }]),
+    );
+  const lost = { validators: set, quorum: 3, self, isWaitOver: true, hasConsent: false, isNew: false };
+  const founders = reports([2, 0, false], [3, 0, false], [4, 0, false]);
+  const twoFounders = reports([2, 0, false], [3, 0, false]);
 
   it.each([
-    ['a quorum without itself reports 7, 8, 9', 9, reports([2, 7], [3, 8], [4, 9]), false, 12],
-    [
-      'the same, but its own ledger is behind: the validators may have changed',
-      8,
-      reports([2, 7], [3, 8], [4, 9]),
-      true,
-      null,
-    ],
-    ['its own ledger is ahead of all reports', 20, reports([2, 7], [3, 8], [4, 9]), false, 23],
-    ['two of three answered', 0, reports([2, 7], [3, 8]), true, null],
-    ['one of three lost its record too', 0, reports([2, 7], [3, 8], [4, 9, false]), true, null],
-    ['genesis, all answered', 0, reports([2, 0, false], [3, 0, false], [4, 0, false]), false, 1],
-    ['genesis, one absent, wait not over yet', 0, reports([2, 0, false], [3, 0, false]), false, null],
-    ['genesis, one absent', 0, reports([2, 0, false], [3, 0, false]), true, 1],
-    ['genesis, two absent', 0, reports([2, 0, false]), true, null],
-    ['genesis, but one reports a later height', 0, reports([2, 0, false], [3, 0, false], [4, 3, false]), true, null],
-    ['alone past genesis', 5, reports(), true, null],
-  ] as const)('%s', (_, final, each, isWaitOver, expected) => {
-    expect(
-      firstVoteHeight(
-        { validators: set, quorum: 3, self, final, reports: each, isWaitOver, shouldAwaitUnknown: false },
-        false,
-      ),
-    ).toBe(expected);
+    ['a quorum without itself reports 7, 8, 9', 10, reports([2, 7], [3, 8], [4, 9]), 12],
+    ['the same, but it does not know the validators of height 11 yet', 9, reports([2, 7], [3, 8], [4, 9]), null],
+    ['its own ledger is ahead of all reports', 20, reports([2, 7], [3, 8], [4, 9]), 22],
+    ['two of three answered', 20, reports([2, 7], [3, 8]), null],
+    ['one of three lost its record too', 20, reports([2, 7], [3, 8], [4, 9, false]), null],
+    ['all others say that they are at genesis', 0, founders, null],
+    ['the same, and they have records', 0, reports([2, 0], [3, 0], [4, 0]), null],
+    ['alone past genesis', 5, reports(), null],
+  ] as const)('%s', (_, final, each, expected) => {
+    expect(firstVoteHeight({ ...lost, final, reports: each })).toBe(expected);
   });
 
   it.each([
-    ['a single validator at genesis', [1], 1, 0, reports(), null],
-    ['a single validator past genesis', [1], 1, 4, reports(), null],
-    [
-      'a validator that is a quorum alone, whatever the others report',
-      [5, 1, 1],
-      5,
-      0,
-      reports([2, 0], [3, 0, false]),
-      null,
-    ],
-    ['a node that is not a validator yet, next to a single validator', [0, 1], 1, 0, reports([2, 0]), 1],
-    ['the same past genesis', [0, 1], 1, 7, reports([2, 7]), 10],
-  ] as const)('%s', (_, powers, quorum, final, each, expected) => {
+    ['all answered', 0, founders, false, 1],
+    ['one absent, wait not over yet', 0, twoFounders, false, null],
+    ['one absent', 0, twoFounders, true, 1],
+    ['two absent', 0, reports([2, 0, false]), true, null],
+    ['one reports a later height', 0, reports([2, 0, false], [3, 0, false], [4, 3, false]), true, null],
+    ['the others have begun, and have no block yet', 0, reports([2, 0], [3, 0], [4, 0]), false, 1],
+    ['the others continue without it', 8, reports([2, 7], [3, 7], [4, 7]), true, 10],
+    ['the others need it', 7, reports([2, 7], [3, 7], [4, 0, false]), false, 8],
+  ] as const)('a new key: %s', (_, final, each, isWaitOver, expected) => {
+    expect(firstVoteHeight({ ...lost, isNew: true, final, reports: each, isWaitOver })).toBe(expected);
+  });
+
+  it.each([
+    ['a single validator', [1], 1, 0, reports(), null, 1],
+    ['a validator that is a quorum alone', [5, 1, 1], 5, 0, reports([2, 0], [3, 0, false]), null, 1],
+    ['a node that is not a validator yet, next to a single validator', [0, 1], 1, 8, reports([2, 7]), 10, 9],
+  ] as const)('%s, with a lost record and with a new key', (_, powers, quorum, final, each, ...expected) => {
     const validators = powers.flatMap((power, i) => (power > 0 ? [{ key: keyOf(i + 1), power }] : []));
-    expect(
-      firstVoteHeight(
-        { validators, quorum, self, final, reports: each, isWaitOver: true, shouldAwaitUnknown: false },
-        false,
-      ),
-    ).toBe(expected);
+    const input = { ...lost, validators, quorum, final, reports: each };
+    expect([false, true].map(isNew => firstVoteHeight({ ...input, isNew }))).toEqual(expected);
   });
 
   it('one dishonest validator of seven can neither keep this one silent forever nor make it vote too early', () => {
     const honest = [2, 3, 4, 5, 6].map(i => [i, 100 + i] as const);
-    const first = (lie: number, final: number) => {
-      const input = { validators: equals(7), quorum: 5, self, final, isWaitOver: true, shouldAwaitUnknown: false };
-      return firstVoteHeight({ ...input, reports: reports(...honest, [7, lie]) }, false);
-    };
-    expect([first(1e12, 105), first(1e12, 106)]).toEqual([null, 106 + 3]);
-    expect([first(0, 104), first(0, 105)]).toEqual([null, 105 + 3]);
+    const first = (lie: number, final: number) =>
+      firstVoteHeight({ ...lost, validators: equals(7), quorum: 5, final, reports: reports(...honest, [7, lie]) });
+    expect([first(1e12, 106), first(1e12, 107)]).toEqual([null, 106 + 3]);
+    expect([first(0, 105), first(0, 106)]).toEqual([null, 105 + 3]);
   });
 });
 

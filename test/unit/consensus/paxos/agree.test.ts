@@ -375,7 +375,7 @@ describe('without a record', () => {
     expect(node.core.status()).toMatchObject({ voting: false, phase: 'recovering' });
     deliver(node, C, status(nonce, 4));
     let parent = X;
-    for (let height = 1; height <= 5; height++) {
+    for (let height = 1; height <= 6; height++) {
       expect(takeEffects(node)[0]).not.toBe('persist');
       apply(node, parent);
       parent = blockBy(A, 0, parent);
@@ -392,11 +392,12 @@ describe('without a record', () => {
     }
   });
 
-  it('takes part at genesis, where nobody has a record', () => {
-    const node = startCore({ recorded: false });
+  it.each([true, false])('takes part at genesis only if its key is new: %s', isNew => {
+    const node = startCore({ recorded: false, isNew });
     const nonce = requestedNonce(node);
     for (const key of [A, C]) deliver(node, key, status(nonce, 0, false));
-    expect(node.core.status().voting).toBe(true);
+    passTime(node, 1000, 'answers');
+    expect(node.core.status().voting).toBe(isNew);
   });
 });
 

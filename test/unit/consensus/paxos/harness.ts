@@ -42,6 +42,7 @@ export interface Setup {
   readonly now?: Millis;
   /** If false, the core starts without a record. By default it has one and may take part at once. */
   readonly recorded?: boolean;
+  readonly isNew?: boolean;
   readonly seed?: bigint;
 }
 
@@ -66,7 +67,7 @@ export function startCore(setup: Setup = {}): CoreHarness {
     loopback: message => deliver(node, self!, message),
   };
   names.set(head.id, 'head');
-  start(node, head, validators);
+  start(node, head, validators, setup);
   return node;
 }
 

@@ -290,53 +290,64 @@ describe('a validator that lost its vote record', () => {
     deliver(node, D, status(8, nonce));
     let parent = block;
     for (let height = 2; height <= 11; height++) {
-      expect(takeEffects(node).includes('persist'), `at height ${height}`).toBe(height === 9);
+      expect(takeEffects(node).includes('persist'), `at height ${height}`).toBe(height === 10);
       expect(node.core.status().voting, `at height ${height}`).toBe(height >= 11);
       parent = blockBy(A, height, parent);
       if (height < 11) apply(node, parent);
     }
   });
 
-  it('counts the current validators once its ledger has caught up, not those of genesis', () => {
-    const node = startCore({ recorded: false });
-    const nonce = requestedNonce(node);
+  it('counts the validators of the last height that it skips, not those who have answered before they were replaced', () => {
+    const { node, nonce } = amnesicCore();
     for (const key of [A, C, D]) deliver(node, key, status(1, nonce));
-    const today = [5, 6, 7].map(keyOf);
-    apply(
-      node,
-      block,
-      [B, ...today].map(key => ({ key, power: 1 })),
-    );
+    const others = [5, 6, 7].map(keyOf);
+    const today = [B, ...others].map(key => ({ key, power: 1 }));
+    apply(node, next, today);
+    for (const key of others) deliver(node, key, status(2, nonce));
     expect(node.core.status().phase).toBe('recovering');
-    for (const key of today) deliver(node, key, status(2, nonce));
-    expect(node.core.status().phase).toBe('recovering');
-    apply(
-      node,
-      next,
-      [B, ...today].map(key => ({ key, power: 1 })),
-    );
-    expect(node.core.status()).toMatchObject({ height: 3, phase: 'waiting', voting: false });
+    apply(node, blockBy(A, 3, next), today);
+    expect(node.core.status()).toMatchObject({ height: 4, phase: 'waiting', voting: false });
+  });
+
+  it('uses the lowest answer of each validator, so that its target does not keep moving', () => {
+    const { node, nonce } = amnesicCore();
+    for (const height of [1, 9]) for (const key of [A, C, D]) deliver(node, key, status(height, nonce));
+    apply(node, next);
+    expect(node.core.status()).toMatchObject({ phase: 'waiting', voting: false });
   });
 
   it('still skips these heights after another restart', () => {
     const { node, nonce } = amnesicCore();
     for (const key of [A, C, D]) deliver(node, key, status(1, nonce));
-    const restart = startCore({ self: B, head: block, disk: node.disk });
-    expect(restart.core.status()).toMatchObject({ voting: false, phase: 'waiting' });
-    const later = startCore({ self: B, head: next, disk: node.disk });
-    expect(later.core.status()).toMatchObject({ height: 3, voting: false });
+    apply(node, next);
+    const restart = startCore({ self: B, head: next, disk: node.disk });
+    expect(restart.core.status()).toMatchObject({ height: 3, voting: false, phase: 'waiting' });
+    const later = startCore({ self: B, head: blockBy(A, 3, next), disk: node.disk });
+    expect(later.core.status()).toMatchObject({ height: 4, voting: true });
+  });
+
+  it('never takes the network for new, and says that it waits for validators with records', () => {
+    const node = startCore({ recorded: false });
+    const nonce = requestedNonce(node);
+    for (const key of [A, C, D]) deliver(node, key, status(0, nonce, false));
+    passTime(node, 1000, 'answers');
+    expect(node.core.status()).toMatchObject({ voting: false, isRecoveryBlocked: true });
+    expect(node.disk.records.size).toBe(0);
+    for (const key of [A, C, D]) deliver(node, key, status(0, nonce));
+    expect(node.core.status()).not.toHaveProperty('isRecoveryBlocked');
   });
 
   it('ignores answers to earlier requests, and of validators without a record', () => {
     const { node, nonce } = amnesicCore();
-    for (const key of [A, C]) deliver(node, key, status(7, nonce));
-    deliver(node, D, status(7, nonce - 1));
-    deliver(node, D, status(7, nonce, false));
+    for (const key of [A, C]) deliver(node, key, status(1, nonce));
+    deliver(node, D, status(1, nonce - 1));
+    deliver(node, D, status(1, nonce, false));
+    apply(node, next);
     expect(takeEffects(node).filter(line => line.startsWith('persist'))).toEqual([]);
   });
 
   it('at genesis: four new validators start as soon as all have answered', () => {
-    const node = startCore({ recorded: false });
+    const node = startCore({ recorded: false, isNew: true });
     const nonce = requestedNonce(node);
     for (const key of [A, C]) deliver(node, key, status(0, nonce, false));
     expect(node.core.status().voting).toBe(false);
@@ -345,7 +356,7 @@ describe('a validator that lost its vote record', () => {
   });
 
   it('at genesis: a quorum including itself starts after the base timeout if one of four is absent', () => {
-    const node = startCore({ recorded: false });
+    const node = startCore({ recorded: false, isNew: true });
     const nonce = requestedNonce(node);
     deliver(node, A, status(0, nonce, false));
     passTime(node, 1000, 'answers');
@@ -355,7 +366,7 @@ describe('a validator that lost its vote record', () => {
   });
 
   it('at genesis: does not start if any validator reports a later height, and names it', () => {
-    const node = startCore({ recorded: false });
+    const node = startCore({ recorded: false, isNew: true });
     const nonce = requestedNonce(node);
     deliver(node, D, status(5, nonce));
     passTime(node, 1000, 'answers');
@@ -400,24 +411,27 @@ describe('a validator that lost its vote record', () => {
   it('with consent: does not wait for the height that an earlier recovery had determined', () => {
     const { node, nonce } = amnesicCore();
     for (const key of [A, C, D]) deliver(node, key, status(1, nonce));
-    const restart = { head: block, disk: node.disk };
+    apply(node, next);
+    const restart = { head: next, disk: node.disk };
     expect(startCore(restart).core.status().voting).toBe(false);
     const { node: consenting, nonce: newNonce } = coreWithConsent(restart);
-    for (const key of [A, C]) deliver(consenting, key, status(1, newNonce));
+    for (const key of [A, C]) deliver(consenting, key, status(2, newNonce));
     // This validator skips heights, too.
-    deliver(consenting, D, status(1, newNonce, false));
+    deliver(consenting, D, status(2, newNonce, false));
     passTime(consenting, 8000, 'answers');
-    expect(consenting.core.status()).toMatchObject({ height: 2, voting: true });
+    expect(consenting.core.status()).toMatchObject({ height: 3, voting: true });
   });
 
   it('with consent: still skips heights if the others can continue without it, and reports that it does not vote', () => {
     const { node, nonce } = coreWithConsent();
     for (const key of [A, C, D]) deliver(node, key, status(1, nonce));
     passTime(node, 8000, 'answers');
+    expect(node.core.status().voting).toBe(false);
+    apply(node, next);
     expect(node.core.status()).toMatchObject({ phase: 'waiting', voting: false });
     takeEffects(node);
     deliver(node, D, { type: 'status-request', height: 1, nonce: 77, time: node.now });
-    expect(takeEffects(node)).toEqual(['status 1 without record to D']);
+    expect(takeEffects(node)).toEqual(['status 2 without record to D']);
   });
 
   it('with consent: a new validator skips no heights if it is needed as soon as it is admitted', () => {

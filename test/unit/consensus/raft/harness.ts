@@ -49,6 +49,7 @@ export interface Setup {
   /** If false, the core starts without a record. */
   readonly recorded?: boolean;
   readonly votesLost?: boolean;
+  readonly isNew?: boolean;
   readonly seed?: bigint;
   readonly names?: CoreHarness['names'];
 }
@@ -72,7 +73,7 @@ export function startCore(setup: Setup = {}): CoreHarness {
     loopback: message => deliver(node, self!, message),
   };
   if (!names.has(head.id)) names.set(head.id, 'head');
-  start(node, head, validators, setup.votesLost);
+  start(node, head, validators, setup);
   return node;
 }
 

@@ -1,6 +1,6 @@
 /** What a server keeps across restarts, and how one that has lost its record recovers. */
 import { describe, expect, it } from 'vitest';
-import { horizonOf, isBeyond, type Report } from '../../../../consensus/raft/amnesia.ts';
+import { horizonOf, isBeyond } from '../../../../consensus/raft/amnesia.ts';
 import type { Message } from '../../../../consensus/raft/messages.ts';
 import {
   A,
@@ -129,13 +129,13 @@ describe('a restart', () => {
   });
 });
 
-const report = (height: number, term: number, lastHeight = height, recorded = true): Report => ({
+const report = (height: number, term: number, lastHeight = height, recorded = true) => ({
   height,
   term,
   lastHeight,
   recorded,
 });
-const status = (node: CoreHarness, of: Report): Message => {
+const status = (node: CoreHarness, of: ReturnType<typeof report>): Message => {
   const request = node.seen.find(each => each.type === 'send' && each.message.type === 'status-request');
   const nonce = request?.type === 'send' && request.message.type === 'status-request' ? request.message.nonce : 0;
   return { type: 'status', nonce, ...of };
@@ -262,22 +262,30 @@ describe('a server that lost its record', () => {
     expect(node.core.status().voting).toBe(true);
   });
 
-  it('at genesis: starts in the highest reported term', () => {
-    const node = startCore({ recorded: false });
+  it('at genesis: a new key starts in the highest reported term', () => {
+    const node = startCore({ recorded: false, isNew: true });
     deliver(node, A, status(node, report(0, 3)));
     deliver(node, C, status(node, report(0, 1, 0, false)));
     expect(node.core.status()).toMatchObject({ voting: true, view: 3 });
   });
 
-  it('at genesis: starts when all have answered, or after the timeout with a majority', () => {
-    const all = startCore({ recorded: false });
+  it('at genesis: a new key starts when all have answered, or after the timeout with a majority', () => {
+    const all = startCore({ recorded: false, isNew: true });
     for (const key of [A, C]) deliver(all, key, status(all, report(0, 0, 0, false)));
     expect(all.core.status().voting).toBe(true);
-    const majority = startCore({ recorded: false });
+    const majority = startCore({ recorded: false, isNew: true });
     deliver(majority, A, status(majority, report(0, 0, 0, false)));
     expect(majority.core.status().voting).toBe(false);
     passTime(majority, 1000, 'answers');
     expect(majority.core.status().voting).toBe(true);
+  });
+
+  it('never takes the network for new', () => {
+    const node = startCore({ recorded: false });
+    deliver(node, A, status(node, report(0, 0)));
+    deliver(node, C, status(node, report(0, 0, 0, false)));
+    passTime(node, 1000, 'answers');
+    expect(node.core.status()).toMatchObject({ voting: false, isRecoveryBlocked: true });
   });
 
   it('starts only with consent if it is a majority alone', () => {
@@ -292,15 +300,26 @@ describe('a server that lost its record', () => {
 });
 
 describe('the horizon of lost votes', () => {
-  const reports = (...each: [typeof A, Report][]) => new Map(each);
-
-  it('is the highest term and log end that a majority without itself reports', () => {
-    expect(horizonOf(THREE, 2, B, 9, reports([A, report(3, 4, 5)], [C, report(4, 2, 7)]))).toEqual({
-      term: 4,
-      height: 7,
+  const horizon = (validators: typeof THREE, quorum: number, final: number, ...each: [typeof A, number, number][]) => {
+    const reports = new Map(each.map(([key, term, votedUpTo]) => [key, { height: 3, term, votedUpTo }]));
+    return horizonOf({
+      validators,
+      quorum,
+      self: B,
+      final,
+      reports,
+      isWaitOver: true,
+      hasConsent: false,
+      isNew: false,
     });
-    expect(horizonOf(THREE, 2, B, 9, reports([A, report(3, 4)], [B, report(4, 2)]))).toBe(null);
-    expect(horizonOf(FIVE, 3, B, 9, reports([A, report(3, 4)], [C, report(4, 2)]))).toBe(null);
+  };
+
+  it('is the highest term, and a final height beyond which a majority without itself had no entry', () => {
+    expect(horizon(THREE, 2, 7, [A, 4, 5], [C, 2, 7])).toEqual({ term: 4, height: 7 });
+    // Other servers may decide height 8.
+    expect(horizon(THREE, 2, 6, [A, 4, 5], [C, 2, 7])).toBe(null);
+    expect(horizon(THREE, 2, 9, [A, 4, 3], [B, 2, 4])).toBe(null);
+    expect(horizon(FIVE, 3, 9, [A, 4, 3], [C, 2, 4])).toBe(null);
   });
 
   const head = (term: number, height: number) => {

@@ -104,8 +104,13 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
   ['ready: the only validator', { validators: four.slice(0, 1), peers: [] }, null],
   [
     'not ready: the only validator, without the record of its votes',
-    { validators: four.slice(0, 1), peers: [], voting: false },
-    /^VOTES_LOST .* decides alone .* --votes-lost/,
+    { validators: four.slice(0, 1), peers: [], voting: false, isRecoveryBlocked: true },
+    /^VOTES_LOST .* no record of its votes .* --votes-lost/,
+  ],
+  [
+    'not ready: without the record of its votes, and without a quorum',
+    { peers: [], voting: false, isRecoveryBlocked: true },
+    /^NO_QUORUM .*VOTES_LOST /s,
   ],
   ['ready: a validator outside the set, with a peer', { self: stranger, voting: false, peers: [b] }, null],
   [

@@ -33,7 +33,7 @@ function failingDisk() {
         chainId: CHAIN,
         key: asExternalKey(key),
         log: QUIET,
-        store: { recovered: { records: durable }, persist },
+        store: { recovered: { records: durable }, persist, keyUse: () => 'unknown' },
       });
     },
   };
