@@ -15,7 +15,7 @@
 # - The node runs as user 1000. A directory that is mounted instead of the volume must belong to that user, or to the
 #   one of --user.
 # - keys/ can be mounted as a secret, whose files belong to root and are readable by a group of the node's user (0440).
-#   First read "A validator that decides alone" in docs/recovery.md.
+#   Keep the volume in which the keys were created: see "A key that has never voted" in docs/recovery.md.
 # - All callers through a published port, or through a proxy in another container, have one address for the node. They
 #   share rpc.callsPerSecond and half of rpc.connectionsMax: raise both.
 # - Nothing starts the container after a reboot: let the machine run `up --detach` as above. To upgrade the node,
