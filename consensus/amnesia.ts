@@ -83,16 +83,16 @@ export function isCaughtUp({ validators, quorum, self, final, reports, isWaitOve
 
 /**
  * Whether the validator may vote as soon as it {@link isCaughtUp}, without a bound on lost votes. That takes a new key
- * or the operator's consent. Where the network `continues` without it, it does not take the risk, which a new key has
- * too: a copy of its home from before the first start looks new each time that it is restored.
+ * or the operator's consent. If the others continue without it, it waits all the same: consent is a risk, and a key
+ * that looks new may be a restored copy of a home from before its first start.
  */
 export function mayVoteAtOnce(
   { validators, self, final, hasConsent, isNew }: RecoveryInput,
-  continues: boolean,
+  othersContinue: boolean,
 ): boolean {
   if (isNew && final === 0) return true;
   // A key that is not a validator yet may be needed as soon as it is admitted.
-  const isDispensable = continues && validators.some(({ key }) => key === self);
+  const isDispensable = othersContinue && validators.some(({ key }) => key === self);
   return (isNew || hasConsent) && !isDispensable;
 }
 

@@ -1,17 +1,17 @@
 /**
  * Recovery of a server that has lost its record: it does not know whom it voted for or what it acknowledged. It asks
  * all servers for their status, and waits until its ledger has a height L such that a majority of the servers of L + 1,
- * all with records, have reported logs that end at L or below (../amnesia.ts). Let M be the highest term that was
- * reported. It stays silent until the head of its ledger is one of these:
+ * all with records, have reported logs that end at L or below (../amnesia.ts). Let M be the highest of the reported
+ * terms and that of block L. It stays silent until the head of its ledger is one of these:
  *
  * - a block of a later term than M;
  * - a block of M, at least two heights above L.
  *
  * Why that is sufficient: L + 1 was not committed when the record was lost, and a block is built only after the one
- * below is committed. So the acknowledged blocks lie at L + 1 or below. Whoever led at L + 1 was elected by a majority
- * of its servers, which shares one with those that answered, so it led in a term up to M. Neither kind of head above
- * can have been certified with a lost ack, and this server sends none now. So a majority without this server has that
- * head, in the same term or a later one. It follows that:
+ * below is committed. So the acknowledged blocks lie at L + 1 or below. Whoever led at L + 1 had either built L, or was
+ * elected by a majority of the servers of L + 1, which shares one with those that answered. So it led in a term up to
+ * M. Neither kind of head above can have been certified with a lost ack, and this server sends none now. So a majority
+ * without this server has that head, in the same term or a later one. It follows that:
  *
  * - Blocks that this server acknowledged and others committed lie below that head, so they are in its ledger again.
  * - The majority that has that head elects no candidate without it, whatever this server votes.
@@ -32,12 +32,12 @@ export type Reports = ReadonlyMap<NodeId, Report & Answered>;
 /** How many heights above the horizon the ledger has to reach. Lost acks may reach one height above it. */
 export const HEIGHTS_SKIPPED = 2;
 
-export const highestTerm = (reports: ReadonlyMap<NodeId, Report>): number =>
-  Math.max(0, ...reports.values().map(({ term }) => term));
+export const highestTerm = (head: Head, reports: ReadonlyMap<NodeId, Report>): number =>
+  Math.max(termOfHead(head), ...reports.values().map(({ term }) => term));
 
 /** Returns M and L, which bound this server's lost votes and acks, or null while too little is known. */
-export const horizonOf = (input: RecoveryInput<Report>): Position | null =>
-  boundsLostVotes(input) ? { term: highestTerm(input.reports), height: input.final } : null;
+export const horizonOf = (head: Head, input: RecoveryInput<Report>): Position | null =>
+  boundsLostVotes(input) ? { term: highestTerm(head, input.reports), height: input.final } : null;
 
 /** Whether the ledger's head lies so far above `horizon` that a new vote or ack cannot conflict with a lost one. */
 export function isBeyond(head: Head, horizon: Position): boolean {

@@ -53,10 +53,10 @@ export function onStatus(state: State, from: NodeId, status: StatusMessage): voi
   if (state.hasConsent && previous === undefined) armAnswerTimer(state);
   // Keep the first answer of a server with a record. If later answers replaced it, the position to catch up with would
   // keep moving away.
-  const { height, recorded } = status;
-  const latest = { term: status.term, votedUpTo: recorded ? status.lastHeight : null };
-  const { term, votedUpTo } = recorded && previous !== undefined && previous.votedUpTo !== null ? previous : latest;
-  state.reports = new Map(state.reports).set(from, { height, term, votedUpTo, at: state.now });
+  const latest = { term: status.term, votedUpTo: status.recorded ? status.lastHeight : null };
+  const isKept = status.recorded && previous !== undefined && previous.votedUpTo !== null;
+  const report = { ...(isKept ? previous : latest), height: status.height, at: state.now };
+  state.reports = new Map(state.reports).set(from, report);
 }
 
 /** Blocks that a server reports keep a recovering one from starting anew, whichever engine has decided them. */
@@ -74,7 +74,7 @@ export function recover(state: State): void {
   const { self, head, reports } = state;
   if (!state.amnesic || self === null) return;
   const input = recoveryInput(state, self);
-  state.horizon ??= horizonOf(input);
+  state.horizon ??= horizonOf(head, input);
   const { horizon } = state;
   if (horizon !== null && isBeyond(head, horizon)) {
     startVoting(state, Math.max(horizon.term, state.seenTerm), self);
@@ -84,7 +84,7 @@ export function recover(state: State): void {
   // the horizon.
   const isLed = state.leader !== null && state.now < state.leaderContactAt + state.params.viewTimeoutMsMax;
   if (!mayVoteAtOnce(input, isLed) || !isCaughtUp(input)) return;
-  const term = Math.max(state.seenTerm, termOfHead(head), highestTerm(reports));
+  const term = Math.max(state.seenTerm, highestTerm(head, reports));
   startVoting(state, term, term > 0 ? self : null);
 }
 
@@ -102,10 +102,8 @@ function startVoting(state: State, term: number, vote: NodeId | null): void {
 
 /** Repeats the status request of a recovering server. */
 export function onStatusTimeout(state: State): void {
-  if (state.horizon === null || state.hasConsent || state.isNew) {
-    state.reports = freshReports(state, state.reports);
-    requestStatus(state, 'all');
-  }
+  state.reports = freshReports(state, state.reports);
+  requestStatus(state, 'all');
   setTimer(state, 'status', state.now + quarterTimeoutMs(state));
 }
 

@@ -25,4 +25,15 @@ export const LOST_DISK_MUTANTS: readonly Mutant[] = [
       'counts the validators of the last height that it skips, not those who have answered before they were replaced',
     ),
   },
+  {
+    engine: 'raft',
+    name: 'takes the term of its head for a new one if the servers that answer do not know it',
+    file: 'consensus/raft/amnesia.ts',
+    find: 'Math.max(termOfHead(head), ',
+    replace: 'Math.max(0, ',
+    killedBy: unit(
+      'raft/restart',
+      'waits for a leader that has changed the servers, although those who answer know nothing of its term',
+    ),
+  },
 ];

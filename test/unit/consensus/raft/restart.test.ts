@@ -280,6 +280,15 @@ describe('a server that lost its record', () => {
     expect(majority.core.status().voting).toBe(true);
   });
 
+  it('waits for a leader that has changed the servers, although those who answer know nothing of its term', () => {
+    const node = startCore({ recorded: false });
+    const D = FIVE[3]!.key;
+    apply(node, blockBy(A, 1), [...THREE, { key: D, power: 2 }]);
+    for (const key of [C, D]) deliver(node, key, status(node, report(0, 0)));
+    expect(node.core.status()).toMatchObject({ voting: false, phase: 'recovering' });
+    expect(node.core.status()).not.toHaveProperty('isRecoveryBlocked');
+  });
+
   it('never takes the network for new', () => {
     const node = startCore({ recorded: false });
     deliver(node, A, status(node, report(0, 0)));
@@ -302,7 +311,7 @@ describe('a server that lost its record', () => {
 describe('the horizon of lost votes', () => {
   const horizon = (validators: typeof THREE, quorum: number, final: number, ...each: [typeof A, number, number][]) => {
     const reports = new Map(each.map(([key, term, votedUpTo]) => [key, { height: 3, term, votedUpTo }]));
-    return horizonOf({
+    return horizonOf(Z, {
       validators,
       quorum,
       self: B,
