@@ -5,7 +5,7 @@
 import { below, type Rng } from '../../consensus/rng.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import { drift, jump } from './clock.ts';
-import { corruptLog } from './disk.ts';
+import { corruptLog, unsynced } from './disk.ts';
 import { drawExtent, type Fault, shouldInject } from './fault-injection.ts';
 import { linkKey } from './network.ts';
 import { canPartition, drawPartitionMs, isPartitionFault } from './partitions.ts';
@@ -180,6 +180,8 @@ export function loseDisk(world: World, draw: (bound: number) => number, replica 
 function damageLog(world: World, draw: (bound: number) => number): void {
   const replica = pickReplica(world, draw);
   if (replica.runtime === null || !canLoseDisk(world, replica)) return;
+  // Until something follows the last synced records, damage in them looks like a torn tail.
+  if (unsynced(replica.disk) === 0) return;
   kill(world, replica);
   corruptLog(replica.disk, draw);
   schedule(world, 10 + draw(DOWN_MS_MAX), () => {
