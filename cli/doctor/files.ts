@@ -14,7 +14,7 @@ import { foreignOwnedFiles, hasData } from '../../node/composition/preflight.ts'
 import { type Config, loadConfig } from '../../node/home/config.ts';
 import { genesisTimeFault, type Home, lastFault, loadGenesis, loadHome, loadKeys } from '../../node/home/home.ts';
 import { readStateFile, STATE_FILE } from '../../node/home/imported-state.ts';
-import { votedMarkerIn } from '../../node/home/key-use.ts';
+import { votedFileIn } from '../../node/home/key-use.ts';
 import { loadKeyFile, validatorKeyPath } from '../../node/home/keys.ts';
 import { faultOf } from '../fault.ts';
 import { runningPid } from '../network/process.ts';
@@ -145,11 +145,11 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
       `${known}: it can be opened${read === 'whole' ? '' : `, as far as was checked within ${DRY_RUN_MS / 1_000} s`}`,
     );
   }
-  const votedMarker = validator && votedMarkerIn(path);
-  if (votedMarker !== null)
+  const votedFile = validator && votedFileIn(path);
+  if (votedFile !== null)
     return atFault('data', {
       code: 'DATA_GONE',
-      message: `there is no data in ${dataDirectory}, but ${votedMarker} says that this validator has voted`,
+      message: `there is no data in ${dataDirectory}, but ${votedFile} says that this validator has voted`,
       hint:
         'if the data has a disk of its own, mount that before the node starts; if it is lost, start the node: ' +
         `it fetches the blocks, and ${WAITS}`,

@@ -41,8 +41,8 @@ export interface ForgottenVotes {
 /**
  * Detects that this validator has forgotten votes: a certificate contains its vote for a block that it never had, or
  * its signer remembers a vote that contradicts the next one. A validator stores each block and vote before it signs. So
- * either `data/` is an older copy, even one from before the first start, or another process votes with the same key. In both cases
- * the validator could equivocate.
+ * either `data/` is an older copy, even one from before the first start, or another process votes with the same key. In
+ * both cases the validator could equivocate.
  *
  * The first time, the record of votes is discarded and the validator waits until it cannot contradict a forgotten vote.
  * If it has already done that, the key must be in use elsewhere, and the node stops.
@@ -73,10 +73,12 @@ export function detectForgottenVotes({
       if (isDone || self === null) return;
       // A single validator has no other one to wait for. It may download its own blocks from observers.
       const isExpected = validators.length === 1 || hasBlock(height, block) || !isVoting();
-      if (isExpected && !isNew()) return;
+      // Any vote of a key that looks new shows that the home is an old copy.
+      const looksNew = isNew();
+      if (isExpected && !looksNew) return;
       if (!signatures.some(({ index }) => validators[index]?.key === self)) return;
       isDone = true;
-      if (hasWaited && !isNew()) ports.fatal(keyRunsElsewhere(height, block));
+      if (hasWaited && !looksNew) ports.fatal(keyRunsElsewhere(height, block));
       else discard({ height, block }, 'this validator signed a block that its data does not know');
     },
     refused(reason) {

@@ -13,7 +13,7 @@ import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
 import { loadGenesis } from '../home/home.ts';
 import { STATE_FILE } from '../home/imported-state.ts';
 import { isCodeFile, matchesName } from '../home/installed-code.ts';
-import { removeUnusedMarks } from '../home/key-use.ts';
+import { removeUnusedFiles } from '../home/key-use.ts';
 import { loadKey } from '../home/keys.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { replaceLargeFile } from '../home/replace-file.ts';
@@ -127,7 +127,7 @@ export async function restoreBackup(file: string, home: string, progress: Progre
     // The database comes last: a log without it is what a node accepts after `data/level` was deleted.
     for (const name of [...names.filter(each => !isPrivate(each) && each !== 'level'), 'level'])
       await rename(join(draft, name), join(dataDirectory, name));
-    await removeUnusedMarks(home, dataDirectory);
+    await removeUnusedFiles(home, dataDirectory);
     await syncDirectory(dataDirectory);
   } finally {
     await rm(draft, { recursive: true, force: true });

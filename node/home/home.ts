@@ -12,7 +12,7 @@ import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { checkEngine } from '../engines.ts';
 import { type Config, type Environment, loadConfig } from './config.ts';
-import { votedMarkerIn } from './key-use.ts';
+import { votedFileIn } from './key-use.ts';
 import { loadKey, loadKeyFile, validatorKeyPath } from './keys.ts';
 import { parseSignerAddress, type SignerAddress } from './settings.ts';
 import { uncheckedFault } from './unchecked-signatures.ts';
@@ -95,11 +95,11 @@ export function loadKeys(home: string, config: Pick<Config, 'validator'>): Pick<
     return { nodeKey: loadKey(join(home, 'keys', 'node.key')), validator: { self: signer.key, key: address } };
   }
   const key = existsSync(validatorKey) ? loadKey(validatorKey) : null;
-  const votedMarker = votedMarkerIn(home);
-  if (key === null && votedMarker !== null)
+  const votedFile = votedFileIn(home);
+  if (key === null && votedFile !== null)
     throw new FaultError({
       code: 'KEY_FILE_MISSING',
-      message: `there is no ${validatorKey}, but ${votedMarker} says that this validator has voted`,
+      message: `there is no ${validatorKey}, but ${votedFile} says that this validator has voted`,
       hint:
         'set validator.signer if a signer has the key, or restore it from its backup; ' +
         'to become an observer, delete validator.voted',

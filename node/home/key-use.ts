@@ -3,10 +3,10 @@
  *
  * - `data/unused-key` names a key that was created there, until its first record. It is lost together with the record,
  *   and no copy of `keys/` has it. Nothing else shows that a key is new.
- * - `keys/validator.voted` says that the key has had a record. It overrules the mark of an old `data/`, which appears
- *   when a disk is not mounted over it.
- * - That marker and `data/log/generation` count how often a record was begun. A log with a lower count than the marker
- *   was away while the key voted with another one.
+ * - `keys/validator.voted` says that the key has had a record. It overrules the `unused-key` of an old `data/`, which
+ *   appears when a disk is not mounted over it.
+ * - `data/log/generation` is a number that grows with each record that is begun, and `validator.voted` has the latest.
+ *   A log with a lower one was away while the key voted with another log.
  */
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -21,27 +21,27 @@ import { replaceFile } from './replace-file.ts';
 export const KEY_USES = ['unknown', 'unused', 'voted'] as const;
 export type KeyUse = (typeof KEY_USES)[number];
 
-const markIn = (dataDirectory: string): string => join(dataDirectory, 'unused-key');
+const unusedFileIn = (dataDirectory: string): string => join(dataDirectory, 'unused-key');
 
-/** A key is created before `storage.directory` can be set, so its mark may be outside the data directory. */
-const marksOf = (home: string, dataDirectory: string): string[] =>
-  [...new Set([dataDirectory, join(home, 'data')])].map(markIn).filter(existsSync);
+/** A key is created before `storage.directory` can be set, so its file may be outside the data directory. */
+const unusedFilesOf = (home: string, dataDirectory: string): string[] =>
+  [...new Set([dataDirectory, join(home, 'data')])].map(unusedFileIn).filter(existsSync);
 
 /** The second is for a home whose `keys/` is read-only, as it often is in containers. */
-const markerPaths = (home: string): string[] => [join(home, 'keys'), home].map(each => join(each, 'validator.voted'));
+const votedFilesOf = (home: string): string[] => [join(home, 'keys'), home].map(each => join(each, 'validator.voted'));
 
 /** Returns the file that says that a validator key of this home has voted; null if there is none. */
-export const votedMarkerIn = (home: string): string | null => markerPaths(home).find(existsSync) ?? null;
+export const votedFileIn = (home: string): string | null => votedFilesOf(home).find(existsSync) ?? null;
 
 /** Marks a key as unused. Only for the code that has just created the key. */
 export function markUnused(dataDirectory: string, key: PublicKey): void {
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 });
-  writeFileSync(markIn(dataDirectory), `${publicKeyText(key)}\n`, { mode: 0o600, flush: true });
+  writeFileSync(unusedFileIn(dataDirectory), `${publicKeyText(key)}\n`, { mode: 0o600, flush: true });
 }
 
 /** Resolves when the key of this home can no longer look new. */
-export async function removeUnusedMarks(home: string, dataDirectory: string): Promise<void> {
-  for (const path of marksOf(home, dataDirectory).filter(isReplaceable)) {
+export async function removeUnusedFiles(home: string, dataDirectory: string): Promise<void> {
+  for (const path of unusedFilesOf(home, dataDirectory).filter(isInWritableDirectory)) {
     await rm(path, { force: true });
     await syncDirectory(dirname(path));
   }
@@ -61,41 +61,42 @@ export const NO_KEY: KeyHistory = { useOf: () => 'unknown', isRecordOutdated: fa
 /** Reads the three files. Throws STORE_FAILED. */
 export function readKeyHistory(home: string, dataDirectory: string): KeyHistory {
   const generationPath = join(dataDirectory, 'log', 'generation');
-  const marker = markerPaths(home).find(isReplaceable);
-  // Where the first use cannot be noted, a mark may be left from before it.
-  const marks = marker === undefined ? [] : marksOf(home, dataDirectory).filter(isReplaceable);
-  const unusedKeys = marks.map(read);
-  let hasVoted = votedMarkerIn(home) !== null;
-  let latest = Math.max(...markerPaths(home).map(generationIn));
+  const votedFile = votedFilesOf(home).find(isInWritableDirectory);
+  // If the use of the key cannot be noted, an unused-key file may be stale.
+  const unusedFiles = votedFile === undefined ? [] : unusedFilesOf(home, dataDirectory).filter(isInWritableDirectory);
+  const unusedKeys = unusedFiles.map(read);
+  let hasVoted = votedFileIn(home) !== null;
+  let latest = Math.max(...votedFilesOf(home).map(generationIn));
   let own = generationIn(generationPath);
-  let isMarked = false;
+  let isUseNoted = false;
 
   async function noteUse(beginsRecord: boolean): Promise<void> {
     const isFirstUse = !hasVoted;
     hasVoted = true;
     // The log comes first: after a crash in between, it must not count as outdated.
     if (beginsRecord) {
-      own = Math.max(own, latest) + 1;
+      // The time keeps generations apart even if `validator.voted` was lost.
+      own = Math.max(own + 1, latest + 1, Date.now());
       await writeGeneration(generationPath, own);
     }
-    if (marker !== undefined && (isFirstUse || own > latest)) await writeGeneration(marker, own);
+    if (votedFile !== undefined && (isFirstUse || own > latest)) await writeGeneration(votedFile, own);
     latest = Math.max(own, latest);
-    await removeUnusedMarks(home, dataDirectory).catch(error => {
+    await removeUnusedFiles(home, dataDirectory).catch(error => {
       throw diskFault('STORE_FAILED', dataDirectory, error);
     });
-    isMarked = true;
+    isUseNoted = true;
   }
 
   return {
     useOf: key => (hasVoted ? 'voted' : unusedKeys.includes(publicKeyText(key)) ? 'unused' : 'unknown'),
     isRecordOutdated: own < latest,
     async markUsed(beginsRecord) {
-      if (beginsRecord || !isMarked) await noteUse(beginsRecord);
+      if (beginsRecord || !isUseNoted) await noteUse(beginsRecord);
     },
   };
 }
 
-function isReplaceable(path: string): boolean {
+function isInWritableDirectory(path: string): boolean {
   try {
     accessSync(dirname(path), constants.W_OK);
     return true;

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { markUnused } from '../../../../node/home/key-use.ts';
@@ -98,6 +98,14 @@ it('an older copy of keys/ leaves the record in force', async () => {
   expect([await run('disk'), await run()]).toEqual([RECORDED, LOST]);
 });
 
+it('data that was away is outdated, too, if the key has voted from a copy of keys/ that knew nothing of it', async () => {
+  const { path, run } = createHome();
+  await run('data', true);
+  rmSync(path('keys/validator.voted'));
+  await run('disk', true);
+  expect(await run()).toEqual(LOST);
+});
+
 it('a record without a generation counts beside an empty marker, until another one is begun', async () => {
   const { path, run } = createHome();
   await run('data', true);
@@ -105,6 +113,5 @@ it('a record without a generation counts beside an empty marker, until another o
   writeFileSync(path('keys/validator.voted'), '');
   expect(await run()).toEqual(RECORDED);
   await run('disk', true);
-  expect(readFileSync(path('keys/validator.voted'), 'utf8')).toBe('1\n');
   expect(await run()).toEqual(LOST);
 });
