@@ -21,6 +21,12 @@ import { replaceFile } from './replace-file.ts';
 export const KEY_USES = ['unknown', 'unused', 'voted'] as const;
 export type KeyUse = (typeof KEY_USES)[number];
 
+/**
+ * The second line of `unused-key`. A file without it is of a release that did not delete it if the key voted with
+ * another data directory, and noted that use only in a writable `keys/`.
+ */
+const ANY_DIRECTORY = 'in any data directory';
+
 const unusedFileIn = (dataDirectory: string): string => join(dataDirectory, 'unused-key');
 
 /** A key is created before `storage.directory` can be set, so its file may be outside the data directory. */
@@ -36,7 +42,7 @@ export const votedFileIn = (home: string): string | null => votedFilesOf(home).f
 /** Marks a key as unused. Only for the code that has just created the key. */
 export function markUnused(dataDirectory: string, key: PublicKey): void {
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 });
-  writeFileSync(unusedFileIn(dataDirectory), `${publicKeyText(key)}\n`, { mode: 0o600, flush: true });
+  writeFileSync(unusedFileIn(dataDirectory), `${publicKeyText(key)}\n${ANY_DIRECTORY}\n`, { mode: 0o600, flush: true });
 }
 
 /** Resolves when the key of this home can no longer look new. */
@@ -63,8 +69,7 @@ export function readKeyHistory(home: string, dataDirectory: string): KeyHistory 
   const generationPath = join(dataDirectory, 'log', 'generation');
   const votedFile = votedFilesOf(home).find(isInWritableDirectory);
   // If the use of the key cannot be noted, an unused-key file may be stale.
-  const unusedFiles = votedFile === undefined ? [] : unusedFilesOf(home, dataDirectory).filter(isInWritableDirectory);
-  const unusedKeys = unusedFiles.map(read);
+  const unusedKeys = votedFile === undefined ? [] : unusedKeysIn(home, dataDirectory);
   let hasVoted = votedFileIn(home) !== null;
   let latest = Math.max(...votedFilesOf(home).map(generationIn));
   let own = generationIn(generationPath);
@@ -94,6 +99,16 @@ export function readKeyHistory(home: string, dataDirectory: string): KeyHistory 
       if (beginsRecord || !isUseNoted) await noteUse(beginsRecord);
     },
   };
+}
+
+function unusedKeysIn(home: string, dataDirectory: string): string[] {
+  const hasWritableKeys = isInWritableDirectory(votedFilesOf(home)[0]!);
+  return unusedFilesOf(home, dataDirectory)
+    .filter(isInWritableDirectory)
+    .flatMap(path => {
+      const [key, scope] = read(path).split(/\r?\n/);
+      return path === unusedFileIn(dataDirectory) || scope === ANY_DIRECTORY || hasWritableKeys ? [key!] : [];
+    });
 }
 
 function isInWritableDirectory(path: string): boolean {

@@ -1,6 +1,7 @@
 import { cpSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import { markUnused } from '../../../../node/home/key-use.ts';
 import { keyOf } from '../../../simulation/stub-keys.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
@@ -86,6 +87,20 @@ it.each([true, false])(
     expect([await run(), await run('empty')]).toEqual([LOST, RECORDED]);
     await run('data', true);
     expect([await run(), await run('empty')]).toEqual([RECORDED, LOST]);
+  },
+);
+
+it.each([
+  ['data', false, 'unused'],
+  ['disk', true, 'unused'],
+  ['disk', false, 'unknown'],
+])(
+  'a key that 0.3.0 has marked, with the directory %s and writable keys/: %s, is %s',
+  async (data, isWritable, use) => {
+    const { path, run } = createHome(isWritable);
+    expect(await run(data)).toEqual(NEW);
+    writeFileSync(path('data/unused-key'), `${publicKeyText(key)}\n`);
+    expect(await run(data)).toEqual({ use, records: 0 });
   },
 );
 
