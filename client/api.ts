@@ -1402,7 +1402,7 @@ export interface NodeLiveness {
   readonly state: 'alive' | 'suspect' | 'failed' | 'left';
   /** Whether the two nodes are connected directly. */
   readonly connected: boolean;
-  /** The validator that it acts for. */
+  /** The validator that it acts for; null also while it reports `VOTES_LOST`. */
   readonly validatorKey: string | null;
   /** When it said what follows. */
   readonly lastSeen: string | null;

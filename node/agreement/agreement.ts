@@ -10,7 +10,7 @@ import type { Standby } from '../standby/standby.ts';
 
 export interface Agreement {
   readonly network: Network;
-  readonly membership: Pick<Membership, 'members' | 'reachedValidators' | 'knownValidators'>;
+  readonly membership: Pick<Membership, 'members' | 'reachedValidators' | 'knownValidators' | 'abstainingValidators'>;
   /** null if the engine makes no certificates. */
   readonly readIndex: ReadIndex | null;
   /** null unless this node is one of a standby pair. */

@@ -30,6 +30,8 @@ export interface Engine<M = unknown> {
   now(): Millis;
   post(event: Event<M>): void;
   status(): Status;
+  /** Whether this validator has lost its votes, and has not heard from a quorum with records. */
+  isRecoveryBlocked(): boolean;
   /** The validators that the engine has not heard from; none before its start. */
   missing(): readonly NodeId[];
   /** Must see each certificate before its block becomes final, to notice votes that this node has forgotten. */
@@ -89,6 +91,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
   /** A new core must be told again. */
   let work: Event<unknown> = { type: 'work', since: null };
   const votes = createOwnVotes(store, validator, fatal);
+  const hasLostVotes = (): boolean => ports.inForce.rule !== null && votes.missing() === 'lost';
 
   /** Creates a core that acts for `self`, and its driver. */
   function createRun(self: NodeId | null) {
@@ -110,8 +113,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
       fatal,
     });
     function start(): void {
-      const isWaiting = self !== null && ports.inForce.rule !== null && votes.missing() === 'lost' && !ports.votesLost;
-      if (isWaiting) log.warn({}, VOTES_MISSING);
+      if (self !== null && hasLostVotes() && !ports.votesLost) log.warn({}, VOTES_MISSING);
       driver.start(resumeOf(ports, votes));
     }
     return { self, core, driver, start };
@@ -205,6 +207,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
       run.driver.post(event);
     },
     status,
+    isRecoveryBlocked: () => (isStarted ? run.core.status().isRecoveryBlocked === true : hasLostVotes()),
     missing: () => (isStarted ? run.core.status().missing : []),
     certified: forgottenVotes.certified,
     start() {

@@ -32,7 +32,11 @@ const VOTES_LOST =
   'a validator that has no record of its votes and hears no quorum of validators that have theirs, ' +
   'so that its votes could replace final blocks: if its data/ is only away, put that back; ' +
   'otherwise make sure that no other process has its key, and start all nodes that have kept their data; ' +
-  'if those are no quorum, start it once with --votes-lost (first read "Lost votes" in docs/recovery.md)';
+  'if those are no quorum, or its key is new, start it once with --votes-lost (first read "Lost votes" in docs/recovery.md)';
+
+const abstaining = (validators: string): string =>
+  `the connected validators are no quorum without these, which have lost the record of their votes: ${validators}; ` +
+  'start all nodes that have kept their data, and see "Lost votes" in docs/recovery.md';
 
 const awaitingBlocks = (validators: string): string =>
   'a validator that does not vote yet: it waits for blocks that these validators report and do not deliver: ' +
@@ -74,7 +78,8 @@ export const UNREADY_CODES = {
   NO_SIGNER: 'gets no signatures from its signer, and does not vote',
   FORKED: 'follows another chain than the rest of the network: an operator has to act',
   NO_PEERS: 'is connected to no other node',
-  NO_QUORUM: 'reaches fewer validators than a block needs, directly or through others',
+  NO_QUORUM:
+    'reaches fewer validators than a block needs, directly or through others, not counting those with `VOTES_LOST`',
   CLOCK_UNCHECKED: 'has just started, and does not vote until it has compared its clock with those of its peers',
   FETCHING_BLOCKS: 'has the record of its votes, and votes again when it has fetched the blocks that it lost',
   AWAITING_BLOCKS: 'does not vote until it has blocks that other validators report and do not deliver',
@@ -107,6 +112,8 @@ export interface ReadinessInput
   readonly peers: readonly (NodeId | null)[];
   /** The validators that answer, directly or through other nodes. */
   readonly reached: ReadonlySet<NodeId>;
+  /** Connected validators that have lost their votes, and cannot recover. */
+  readonly abstaining: ReadonlySet<NodeId>;
   /** The validators that this node has heard of since it started. */
   known(): ReadonlySet<NodeId>;
   /** Time since the last block, at most since the node started. */
@@ -163,6 +170,9 @@ function inactiveReason(input: ReadinessInput): UnreadyReason | null {
         'the node continues by itself when enough are back' +
         (idleMs < GONE_MS ? '' : '; if they are gone for good, see "A lost quorum" in docs/recovery.md'),
     );
+  if (hasLostVotes(input)) return null;
+  const abstains = (key: NodeId): boolean => input.abstaining.has(key);
+  if (power - powerOf(validators, abstains) < quorum) return reason('NO_QUORUM', abstaining(namesOf(input, abstains)));
   if (!input.voting && input.signerFault === null) return silenceReason(input);
   if (input.overdueMs < OVERDUE_MS) return null;
   const silent = namesOf(input, key => input.missing.includes(key));
@@ -183,7 +193,8 @@ function isolationReason(input: ReadinessInput, connected: ReadonlySet<NodeId | 
   if (rule === null) return null;
   const known = input.known();
   const reachesAny = validators.some(({ key }) => connected.has(key));
-  const isLost = (key: NodeId): boolean => !connected.has(key) && (known.has(key) || !reachesAny);
+  const isLost = (key: NodeId): boolean =>
+    connected.has(key) ? input.abstaining.has(key) : known.has(key) || !reachesAny;
   if (powerOf(validators, key => !isLost(key)) >= rule.quorum(totalPower(validators))) return null;
   return reason(
     'NO_QUORUM',
@@ -191,14 +202,14 @@ function isolationReason(input: ReadinessInput, connected: ReadonlySet<NodeId | 
   );
 }
 
-/** Returns why a validator does not vote although it is connected to a quorum; null if VOTES_LOST says it all. */
-function silenceReason(input: ReadinessInput): UnreadyReason | null {
+/** Returns why a validator does not vote although it is connected to a quorum. */
+function silenceReason(input: ReadinessInput): UnreadyReason {
   const { votesFrom, awaited = [] } = input;
   if (input.phase === STARTING.phase) return reason('CLOCK_UNCHECKED', CLOCK_UNCHECKED);
   if (votesFrom !== undefined) return reason('FETCHING_BLOCKS', fetchingBlocks(votesFrom));
   if (awaited.length > 0)
     return reason('AWAITING_BLOCKS', awaitingBlocks(namesOf(input, key => awaited.includes(key))));
-  return hasLostVotes(input) ? null : reason('NOT_VOTING', NOT_VOTING);
+  return reason('NOT_VOTING', NOT_VOTING);
 }
 
 const namesOf = ({ registered }: ReadinessInput, isNamed: (key: NodeId) => boolean): string =>

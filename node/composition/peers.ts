@@ -49,7 +49,7 @@ export interface Peers {
 }
 
 export interface PeerParts {
-  readonly engine: Pick<Engine, 'post' | 'signer' | 'self' | 'progress'>;
+  readonly engine: Pick<Engine, 'post' | 'signer' | 'self' | 'progress' | 'isRecoveryBlocked'>;
   readonly held: HeldBlocks;
   /** These need the network, so they are created later. They are not asked for before its start. */
   incoming(): Incoming;
@@ -212,7 +212,7 @@ export function setUpPeers(ports: AgreementPorts, parts: PeerParts): Peers {
     registry: createRegistry(chain, ports.store.listState),
     network,
     finalHeight: () => chain.final.header.height,
-    binding: () => engine.signer?.binding ?? null,
+    binding: () => (engine.isRecoveryBlocked() ? null : (engine.signer?.binding ?? null)),
   });
   const clockSync = startClockSync({
     peers: clockPeersOf(network, fatal),

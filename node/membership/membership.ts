@@ -22,6 +22,7 @@ export interface MembershipPorts {
   readonly registry: Registry;
   readonly network: Pick<Network, 'peers' | 'sendTo'>;
   finalHeight(): Height;
+  /** null also while its validator has lost its votes, so that others do not count on it. */
   binding(): Hello['validator'];
 }
 
@@ -47,7 +48,7 @@ export interface Membership {
   peerDown(peer: Peer): void;
   /** Takes the changes of a final block. */
   finalised(changes: ReadonlyMap<string, unknown>): void;
-  /** The binding of this node has changed. */
+  /** Spreads a change of the binding of this node now, and not with the next tick. */
   bindingChanged(): void;
   /**
    * The validators that other nodes act for which answer, directly or through others. No lie removes one. `promptly`:
@@ -56,6 +57,8 @@ export interface Membership {
   reachedValidators(promptly?: boolean): ReadonlySet<NodeId>;
   /** The validators that this node has heard of, whether they still answer or not. */
   knownValidators(): ReadonlySet<NodeId>;
+  /** The validators of connected nodes that say that they do not act for them. */
+  abstainingValidators(): ReadonlySet<NodeId>;
   /** Checks some of those that answer now, out of turn. */
   probeValidators(): void;
   members(): readonly MemberRecord[];
@@ -99,9 +102,22 @@ export function createMembership(ports: MembershipPorts): Membership {
   );
   let timer: NodeJS.Timeout | undefined;
   let hasLeft = false;
+  let actsFor: NodeId | undefined;
 
   function post(event: SwimEvent): void {
     for (const send of swim.step(Date.now(), event)) network.sendTo(send.to, 'members', encode(message, send.message));
+  }
+
+  function bindingChanged(): void {
+    const key = ports.binding()?.key;
+    if (key === actsFor) return;
+    actsFor = key;
+    post({ type: 'changed' });
+  }
+
+  function tick(): void {
+    bindingChanged();
+    post({ type: 'tick' });
   }
 
   const register = (): void => post({ type: 'registered', nodes: [...registry.watched().keys()] });
@@ -122,8 +138,9 @@ export function createMembership(ports: MembershipPorts): Membership {
   return {
     async start() {
       await registry.load();
+      actsFor = ports.binding()?.key;
       register();
-      if (!hasLeft) timer = setInterval(post, TICK_MS, { type: 'tick' }).unref();
+      if (!hasLeft) timer = setInterval(tick, TICK_MS).unref();
     },
     leave() {
       hasLeft = true;
@@ -140,11 +157,20 @@ export function createMembership(ports: MembershipPorts): Membership {
     finalised(changes) {
       if (registry.apply(changes)) register();
     },
-    bindingChanged: () => post({ type: 'changed' }),
+    bindingChanged,
     reachedValidators: (promptly = false) =>
       new Set(reached().flatMap(([node, validator]) => (promptly && swim.isLate(node) ? [] : validator))),
     knownValidators: () =>
       new Set([...swim.members.values()].flatMap(({ signed }) => signed?.statement.validator?.key ?? [])),
+    abstainingValidators() {
+      const abstains = ({ key }: Peer): boolean => swim.members.get(key)?.signed?.statement.validator === null;
+      return new Set(
+        network
+          .peers()
+          .filter(abstains)
+          .flatMap(({ hello }) => hello.validator?.key ?? []),
+      );
+    },
     probeValidators: () => post({ type: 'probe', nodes: reached().map(([node]) => node) }),
     members() {
       const peers = new Set(network.peers().map(peer => peer.key));

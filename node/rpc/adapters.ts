@@ -330,6 +330,7 @@ export function nodeReader(parts: NodeParts): NodeReader {
         signerFault: agreement.signerFault(),
         peers: agreement.network.peers().map(peer => peer.hello.validator?.key ?? null),
         reached: agreement.membership.reachedValidators(),
+        abstaining: agreement.membership.abstainingValidators(),
         known: agreement.membership.knownValidators,
         // At most the uptime of this process: a clock that was set forward must not look like a long silence.
         idleMs: Math.min(performance.now(), clock.now() - chain.final.header.time),

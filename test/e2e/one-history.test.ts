@@ -61,6 +61,10 @@ async function expectOneHistory({ engine, validators, founders, hasSigners }: Ca
   expect([consensus.voting, notReady![0]!.code, await finalHeight(wiped)]).toEqual([false, 'VOTES_LOST', 0]);
   expect(readFileSync(logPath(wiped.home), 'utf8')).toContain('has no record of its votes');
 
+  // They do not count on the wiped validator, and so do not take their empty ledger for the present.
+  for (const node of late)
+    await eventually(`${node.name} lacks a quorum`, async () => !(await callNode(node, 'chain_getStatus', {})).current);
+
   await startEach(away, 'ready');
   await eventually('the wiped validator votes again', () => isVoting(wiped));
   const { height } = await makePayment(network, wiped.rpc);

@@ -23,7 +23,7 @@ const statusObject = named(
     role: oneOf(...NODE_ROLES),
     state: note('`left`: it was stopped cleanly. One that was never heard of is `failed`.', oneOf(...MEMBER_STATES)),
     connected: note('Whether the two nodes are connected directly.', v.boolean()),
-    validatorKey: note('The validator that it acts for.', nullable(keyText)),
+    validatorKey: note('The validator that it acts for; null also while it reports `VOTES_LOST`.', nullable(keyText)),
     lastSeen: note('When it said what follows.', nullable(timeText)),
     height: nullable(heightNumber),
     version: nullable(textLike(VERSION)),

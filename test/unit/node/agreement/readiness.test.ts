@@ -24,6 +24,7 @@ const validator: ReadinessInput = {
   writeWaitMs: 4_999,
   signerFault: null,
   reached: new Set(),
+  abstaining: new Set(),
   known: () => new Set(),
 };
 
@@ -111,6 +112,17 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
     'not ready: without the record of its votes, and without a quorum',
     { peers: [], voting: false, isRecoveryBlocked: true },
     /^NO_QUORUM .*VOTES_LOST /s,
+  ],
+  [
+    'not ready: the quorum needs a validator that has lost its votes',
+    { abstaining: new Set([c]) },
+    /^NO_QUORUM .* lost the record of their votes: c1 of org-c;/,
+  ],
+  ['ready: the quorum does not need it', { peers: [b, c, four[3]!.key], abstaining: new Set([c]) }, null],
+  [
+    'not ready: an observer of validators that have lost their votes',
+    { self: null, abstaining: new Set([b, c]) },
+    /^NO_QUORUM .* b1 of org-b, c1 of org-c$/,
   ],
   ['ready: a validator outside the set, with a peer', { self: stranger, voting: false, peers: [b] }, null],
   [
