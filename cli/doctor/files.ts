@@ -10,18 +10,16 @@ import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Hash, PublicKey } from '../../ledger/types/ids.ts';
-import { foreignOwnedFiles, hasData } from '../../node/composition/preflight.ts';
+import { dataGoneFault, foreignOwnedFiles, hasData, votesFault } from '../../node/composition/preflight.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
 import { genesisTimeFault, type Home, lastFault, loadGenesis, loadHome, loadKeys } from '../../node/home/home.ts';
 import { readStateFile, STATE_FILE } from '../../node/home/imported-state.ts';
-import { votedFileIn } from '../../node/home/key-use.ts';
 import { loadKeyFile, validatorKeyPath } from '../../node/home/keys.ts';
 import { faultOf } from '../fault.ts';
 import { runningPid } from '../network/process.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import { atFault, type Finding, fine, runCheck, truncatedList, warning } from './finding.ts';
 import { examineVault } from './vault.ts';
-import { examineVotes, WAITS } from './votes.ts';
 
 const WITHOUT_STAKING = warning('genesis', {
   code: 'GENESIS_WITHOUT_STAKING',
@@ -131,8 +129,8 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
       readState(state);
       hasRecord = isRecorded;
     });
-    const lost = examineVotes(home, hasRecord);
-    if (lost !== null) return lost;
+    const lost = votesFault(home, hasRecord);
+    if (lost !== null) return warning('data', lost);
     const unchecked = `it was not checked whether ${dataDirectory} can be opened`;
     if (read === 'no room')
       return warning('data', {
@@ -145,15 +143,8 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
       `${known}: it can be opened${read === 'whole' ? '' : `, as far as was checked within ${DRY_RUN_MS / 1_000} s`}`,
     );
   }
-  const votedFile = validator && votedFileIn(path);
-  if (votedFile !== null)
-    return atFault('data', {
-      code: 'DATA_GONE',
-      message: `there is no data in ${dataDirectory}, but ${votedFile} says that this validator has voted`,
-      hint:
-        'if the data has a disk of its own, mount that before the node starts; if it is lost, start the node: ' +
-        `it fetches the blocks, and ${WAITS}`,
-    });
+  const gone = dataGoneFault(home);
+  if (gone !== null) return atFault('data', gone);
   const key = publicKeyOf(nodeKey);
   const isNode = (of: PublicKey | undefined): boolean => genesis.nodes.some(node => node.key === of);
   const listed = genesis.validators.find(entry => entry.key === validator?.self);
@@ -186,7 +177,8 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
         'correct genesis.json before the network begins; ' +
         'later the others vote the key in, with quorate validators propose add',
     });
-  return examineVotes(home, false) ?? fine('data', 'none yet: the node will create it');
+  const lost = votesFault(home, false);
+  return lost === null ? fine('data', 'none yet: the node will create it') : warning('data', lost);
 }
 
 /** Returns the data directory or, if it does not exist yet, the nearest directory above it that does. */

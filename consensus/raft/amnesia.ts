@@ -30,7 +30,7 @@ export interface Report extends HeightReport {
 export type Reports = ReadonlyMap<NodeId, Report & Answered>;
 
 /** How many heights above the horizon the ledger has to reach. Lost acks may reach one height above it. */
-export const HEIGHTS_SKIPPED = 2;
+const HEIGHTS_SKIPPED = 2;
 
 export const highestTerm = (head: Head, reports: ReadonlyMap<NodeId, Report>): number =>
   Math.max(termOfHead(head), ...reports.values().map(({ term }) => term));

@@ -8,10 +8,13 @@ import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node
 import { rm } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
+import { engines } from '../../consensus/registry.ts';
 import { loadSodium } from '../../ledger/crypto/sodium.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../ledger/types/ids.ts';
 import { diskFault } from '../home/disk-faults.ts';
+import type { Home } from '../home/home.ts';
+import { readKeyHistory, votedFileIn } from '../home/key-use.ts';
 import { listenFault } from '../home/listen-fault.ts';
 import { userName } from '../home/owner.ts';
 import { type DiskSpace, diskSpace } from '../home/resources.ts';
@@ -25,6 +28,45 @@ import { hasLog } from '../storage/log/write-ahead-log.ts';
  */
 export const hasData = async (dataDirectory: string, genesisId: Hash): Promise<boolean> =>
   (await hasLog(join(dataDirectory, 'log'), genesisId)) || existsSync(join(dataDirectory, 'level'));
+
+const WAITS =
+  'votes only once a quorum of validators with records has made further blocks, or with --votes-lost ' +
+  '(see "Lost votes" in docs/recovery.md)';
+
+/** For a home without data. Returns a fault if its validator has voted. */
+export function dataGoneFault({ path, dataDirectory, validator }: Home): Fault | null {
+  const votedFile = validator && votedFileIn(path);
+  if (votedFile === null) return null;
+  return {
+    code: 'DATA_GONE',
+    message: `there is no data in ${dataDirectory}, but ${votedFile} says that this validator has voted`,
+    hint:
+      'if the data has a disk of its own, mount that before the node starts; if it is lost, start the node: ' +
+      `it fetches the blocks, and ${WAITS}`,
+  };
+}
+
+/** Returns a fault if a validator will wait when it starts. `hasRecord`: whether its log has a record of votes. */
+export function votesFault(
+  { path, dataDirectory, genesis, config, validator }: Home,
+  hasRecord: boolean,
+): Fault | null {
+  // A miner casts no votes, and a standby gets them from its signer.
+  const hasVotes = engines.get(genesis.consensus.engine)!.spec.certificate !== null && !config.validator.standby;
+  if (validator === null || !hasVotes) return null;
+  const { isRecordOutdated, useOf } = readKeyHistory(path, dataDirectory);
+  const use = useOf(validator.self);
+  // A signer may know that the key is new.
+  const mayBeNew = use === 'unused' || (use === 'unknown' && !('secret' in validator.key));
+  if (!isRecordOutdated && (hasRecord || mayBeNew)) return null;
+  return {
+    code: 'VOTES_LOST',
+    message:
+      `${dataDirectory} has ${hasRecord ? 'an outdated' : 'no'} record of the votes of this validator, ` +
+      `and ${use === 'voted' ? 'its key has voted' : 'nothing shows that its key is new'}`,
+    hint: `if the right data is only away, as on a disk that is not mounted, put it back; otherwise the node ${WAITS}`,
+  };
+}
 
 /**
  * Finds the files in a data directory that do not belong to the directory's own owner, and returns that owner's name.

@@ -5,7 +5,6 @@ import {
   closeSync,
   copyFileSync,
   cpSync,
-  mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -18,9 +17,12 @@ import {
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { publicKeyOf } from '#crypto';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { readiness } from '../../cli/network/readiness.ts';
 import { fromBase64 } from '../../client/transactions/transaction-file.ts';
+import { markUnused } from '../../node/home/key-use.ts';
+import { loadKey, validatorKeyPath } from '../../node/home/keys.ts';
 import { allMetrics } from '../bench/node-metrics.ts';
 import { LONG } from '../support/long.ts';
 import { runCli, spawnCli } from '../unit/cli/run.ts';
@@ -60,11 +62,12 @@ beforeAll(async () => {
 });
 afterAll(() => network.close());
 
-/** Copies the home of the running node, without its data, and sets other ports. `change` can modify the copy. */
+/** Copies the home of the running node as before its first start, with other ports. `change` can modify the copy. */
 function copyHome(name: string, change: (home: string) => void = () => {}): string {
   const copy = join(network.scratch, name);
   cpSync(home(), copy, { recursive: true, filter: path => !/\/(data|validator\.voted|node\.(log|pid))$/.test(path) });
   rewrite(copy, 'config.toml', text => text.replace(/127\.0\.0\.1:\d+"/g, '127.0.0.1:0"'));
+  markUnused(join(copy, 'data'), publicKeyOf(loadKey(validatorKeyPath(copy))));
   change(copy);
   return copy;
 }
@@ -92,10 +95,10 @@ describe('the doctor', () => {
     expect(stdout).toMatch(/^unknown +clock +not compared/m);
   });
 
-  it('finds no problem with a node that was never started, and creates no data directory', async () => {
+  it('finds no problem with a node that was never started, and creates no data', async () => {
     const copy = copyHome('new');
     expect(await problemsOf(copy)).toEqual([]);
-    expect(readdirSync(copy)).not.toContain('data');
+    expect(readdirSync(join(copy, 'data'))).toEqual(['unused-key']);
   });
 
   it.each<[string, string[], (copy: string) => void]>([
@@ -120,7 +123,6 @@ describe('the doctor', () => {
       'the data of another network',
       ['fault data WRONG_GENESIS'],
       copy => {
-        mkdirSync(join(copy, 'data'));
         cpSync(join(home(), 'data', 'log'), join(copy, 'data', 'log'), { recursive: true });
         rewrite(copy, 'genesis.json', text => JSON.stringify({ ...JSON.parse(text), chainId: 'another-chain' }));
       },
@@ -142,7 +144,15 @@ describe('the doctor', () => {
     [
       'data that cannot be written',
       ['fault data LOG_READ_FAILED', 'fault disk STORE_FAILED'],
-      copy => writeFileSync(join(copy, 'data'), ''),
+      copy => {
+        rmSync(join(copy, 'data'), { recursive: true });
+        writeFileSync(join(copy, 'data'), '');
+      },
+    ],
+    [
+      'a validator key that was copied without its data',
+      ['warning data VOTES_LOST'],
+      copy => rmSync(join(copy, 'data'), { recursive: true }),
     ],
     [
       'a validator whose disk is not mounted',
