@@ -170,7 +170,7 @@ function inactiveReason(input: ReadinessInput): UnreadyReason | null {
         'the node continues by itself when enough are back' +
         (idleMs < GONE_MS ? '' : '; if they are gone for good, see "A lost quorum" in docs/recovery.md'),
     );
-  if (hasLostVotes(input)) return null;
+  if (hasLostVotes(input)) return awaitingReason(input);
   const abstains = (key: NodeId): boolean => input.abstaining.has(key);
   if (power - powerOf(validators, abstains) < quorum) return reason('NO_QUORUM', abstaining(namesOf(input, abstains)));
   if (!input.voting && input.signerFault === null) return silenceReason(input);
@@ -204,12 +204,16 @@ function isolationReason(input: ReadinessInput, connected: ReadonlySet<NodeId | 
 
 /** Returns why a validator does not vote although it is connected to a quorum. */
 function silenceReason(input: ReadinessInput): UnreadyReason {
-  const { votesFrom, awaited = [] } = input;
+  const { votesFrom } = input;
   if (input.phase === STARTING.phase) return reason('CLOCK_UNCHECKED', CLOCK_UNCHECKED);
   if (votesFrom !== undefined) return reason('FETCHING_BLOCKS', fetchingBlocks(votesFrom));
-  if (awaited.length > 0)
-    return reason('AWAITING_BLOCKS', awaitingBlocks(namesOf(input, key => awaited.includes(key))));
-  return reason('NOT_VOTING', NOT_VOTING);
+  return awaitingReason(input) ?? reason('NOT_VOTING', NOT_VOTING);
+}
+
+function awaitingReason(input: ReadinessInput): UnreadyReason | null {
+  const { awaited = [] } = input;
+  if (awaited.length === 0) return null;
+  return reason('AWAITING_BLOCKS', awaitingBlocks(namesOf(input, key => awaited.includes(key))));
 }
 
 const namesOf = ({ registered }: ReadinessInput, isNamed: (key: NodeId) => boolean): string =>

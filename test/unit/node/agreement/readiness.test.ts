@@ -114,6 +114,11 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
     /^NO_QUORUM .*VOTES_LOST /s,
   ],
   [
+    'not ready: without the record of its votes, and without blocks that another validator reports',
+    { voting: false, isRecoveryBlocked: true, awaited: [c] },
+    /^AWAITING_BLOCKS .*c1 of org-c.*VOTES_LOST /s,
+  ],
+  [
     'not ready: the quorum needs a validator that has lost its votes',
     { abstaining: new Set([c]) },
     /^NO_QUORUM .* lost the record of their votes: c1 of org-c;/,
