@@ -52,7 +52,12 @@ async function createValidator(name: string, validators: number, ports: Partial<
   const faults: unknown[] = [];
   const fatal = (error: unknown) => void faults.push(error);
   const networkId = genesisId(genesis);
-  const store = await openStore(dataDirectory, { genesisId: networkId, indexes: NO_INDEXES, failed: fatal });
+  const store = await openStore(dataDirectory, {
+    genesisId: networkId,
+    indexes: NO_INDEXES,
+    failed: fatal,
+    keyHome: home.path,
+  });
   const cache = await openStateCache(dataDirectory, Number.MAX_SAFE_INTEGER, fatal);
   const chain = await resumeChain(genesis, MODULES, store, cache, () => {});
   const pool = createMempool(chain.rules);
