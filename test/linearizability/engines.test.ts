@@ -11,7 +11,7 @@ import type { History } from './history.ts';
 import { checkKvHistory } from './kv-model.ts';
 import { registers, tokens } from './models.ts';
 
-const SEEDS = Array.from({ length: sized(3, 20) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: sized(4, 20) }, (_, i) => i + 1);
 const FAULT_MS = 10_000;
 /** Longer under proof of work, because a transaction is final only after many more blocks. */
 const FAULT_MS_OF_POW = 240_000;
