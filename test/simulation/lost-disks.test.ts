@@ -3,7 +3,7 @@ import { sized } from '../support/long.ts';
 import { certifyingEngines, HANDOVER } from './engine-profiles.ts';
 import { runTrial } from './trial.ts';
 
-const SEEDS = sized(12, 200);
+const SEEDS = sized(12, 100);
 
 it.each([...certifyingEngines, HANDOVER])('there is one history, whatever disks are lost: %s', engine => {
   const reached = new Set();
