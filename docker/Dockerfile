@@ -1,4 +1,4 @@
-# The image of a node. Build it with: docker build -f docker/Dockerfile -t quorate:0.3.0 .
+# The image of a node. Build it with: docker build -f docker/Dockerfile -t quorate:0.4.0 .
 FROM node:26-slim AS build
 WORKDIR /source
 COPY package.json package-lock.json .npmrc ./

@@ -20,7 +20,7 @@
 name: quorate
 
 x-node: &node
-  image: quorate:0.3.0
+  image: quorate:0.4.0
   build:
     context: ..
     dockerfile: docker/Dockerfile

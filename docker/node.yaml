@@ -1,6 +1,6 @@
 # Runs the node of one organisation: see "A network of several organisations" in docs/operations.md.
 # Build the image in a checkout, and create the keys of the node once. This prints the public ones:
-#   docker build -f docker/Dockerfile -t quorate:0.3.0 .
+#   docker build -f docker/Dockerfile -t quorate:0.4.0 .
 #   docker compose -f docker/node.yaml run --rm node node create
 # Put the genesis file into the volume, and list the other nodes in QUORATE_NETWORK_PEERS below. Then check and start the node:
 #   docker compose -f docker/node.yaml run --rm -T --entrypoint tee node genesis.json < genesis.json
@@ -24,7 +24,7 @@ name: quorate-node
 
 services:
   node:
-    image: quorate:0.3.0
+    image: quorate:0.4.0
     init: true
     read_only: true
     tmpfs:

@@ -212,6 +212,7 @@ export class BlockExecution {
       time,
       height: this.#height,
       transaction: id,
+      operationIndex: 0,
       envelope: openEnvelope(this.#rules, transaction),
       limits: config.limits,
       rulesVersion,
@@ -360,7 +361,7 @@ type Apply = (context: Context, operation: DecodedOperation, index: number) => O
  */
 function applyOperations(
   state: Overlay,
-  context: Context,
+  context: Context & { operationIndex: number },
   operations: readonly DecodedOperation[],
   apply: Apply,
 ): Receipt {
@@ -371,6 +372,7 @@ function applyOperations(
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index]!;
     const before = state.checkpoint();
+    context.operationIndex = index;
     let outcome = apply(context, operation, index);
     if (outcome.ok && collector.isTooLarge()) outcome = refuse('RECEIPT_TOO_LARGE');
     // Most operations write only a few entries. That is cheap to detect, whereas measuring the changes is not.

@@ -9,7 +9,7 @@
 /** The version of a genesis that names none. */
 export const FIRST_VERSION = 1;
 /** The latest version that this release can execute. */
-export const RULES_VERSION_MAX = 7;
+export const RULES_VERSION_MAX = 8;
 
 // Version 2
 
@@ -110,3 +110,30 @@ export const ANCHORS_READ = 7;
 export const FORMER_ACCOUNTS_KEPT = 7;
 /** A collection can give each member a folder that only it writes: `collections.createWithFolders`. */
 export const MEMBER_FOLDERS = 7;
+
+// Version 8
+
+/** The bytes of a receipt are limited. */
+export const RECEIPT_BYTES_LIMITED = 8;
+/** The functions that installed modules call take no longer than their weight says. */
+export const REALM_TIME_BOUNDED = 8;
+/** An installed module that reads a property which the realm lacks fails. */
+export const MISSING_PROPERTIES_FAIL = 8;
+/** Approvals beyond the needed ones do not run an operation of an installed module again. */
+export const APPROVALS_RUN_ONCE = 8;
+/** Installed modules see which operation of its transaction runs, and the id of what is disclosed. */
+export const OPERATIONS_NUMBERED = 8;
+/** A contract computes what it would on Ethereum, or its whole transaction fails. */
+export const CALLS_GET_THEIR_GAS = 8;
+/** The highest nonce of an Ethereum address cannot be used, as in EIP-2681. */
+export const LAST_NONCE_REFUSED = 8;
+/** A change that validators must be ready for takes effect once enough of them have declared that they are. */
+export const READINESS_DECLARED = 8;
+/** A proposal ends when what it was checked against has changed. */
+export const PROPOSALS_OUTDATED = 8;
+/** Equal proposals meet in one. */
+export const PROPOSALS_JOINED = 8;
+/** The folder of a member that has left a collection can be purged. */
+export const DEPARTED_FOLDERS_PURGED = 8;
+/** An idempotency key does not expire. */
+export const IDEMPOTENCY_KEYS_KEPT = 8;

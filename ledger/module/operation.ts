@@ -87,6 +87,8 @@ export interface Context {
   readonly time: Millis;
   readonly height: Height;
   readonly transaction: TransactionId;
+  /** The place of the operation in its transaction, from 0. */
+  readonly operationIndex: number;
   /** Set if the transaction is an envelope. Its signature has been verified. */
   readonly envelope?: Envelope | null;
   readonly limits: Limits;

@@ -16,7 +16,7 @@ const removeAll = () => compose('down', '--volumes');
 
 beforeAll(() => {
   removeAll();
-  execFileSync('docker', ['build', '--file', 'docker/Dockerfile', '--tag', 'quorate:0.3.0', '.'], {
+  execFileSync('docker', ['build', '--file', 'docker/Dockerfile', '--tag', 'quorate:0.4.0', '.'], {
     cwd: ROOT,
     stdio: 'pipe',
   });

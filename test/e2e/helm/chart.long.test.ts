@@ -230,7 +230,7 @@ it.each<[object, string]>([
   [{ validator: { enabled: false }, observers: { a: {} } }, 'peers is empty'],
   [{ validator: { stopped: 'false' } }, "at '/validator/stopped': got string, want boolean"],
   [{ image: { tag: 'latest' } }, 'any restart could upgrade the validator'],
-  [{ image: { repository: 'quorate:0.3.0' } }, "at '/image/repository'"],
+  [{ image: { repository: 'quorate:0.4.0' } }, "at '/image/repository'"],
   [{ peers: ['south.example:7400'] }, "at '/peers/0'"],
   [{ api: { access: 'public' } }, "must be one of 'closed', 'tls', 'open'"],
   [{ api: { access: 'tls', from: [{}] } }, "at '/api/from/0'"],

@@ -35,7 +35,7 @@ describe('chain', () => {
       genesisId: GENESIS_ID,
       engine: 'pbft',
       validators: 4,
-      version: '0.3.0',
+      version: '0.4.0',
     });
     expect(status.time).toBe(new Date(TIME + status.height * 1_000).toISOString());
   });

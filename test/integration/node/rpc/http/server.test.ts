@@ -490,7 +490,7 @@ describe('plain pages', () => {
 
   test('the version page reports version, network and engine', async () => {
     expect(await json(await fetch(`${rpc.url}/version`))).toMatchObject({
-      version: '0.3.0',
+      version: '0.4.0',
       chainId: CHAIN,
       engine: 'pbft',
     });
