@@ -3,6 +3,7 @@
 import { type Output, usageError } from '../../../../cli/module.ts';
 import { ACCOUNTS_MAX, addressOf, type Genesis } from '../../../../ledger/genesis/genesis.ts';
 import { IMPORTED_ENTRIES_MAX, type ImportedState } from '../../../../ledger/genesis/imported-state.ts';
+import { LAST_NONCE_REFUSED } from '../../../../ledger/rules-version.ts';
 import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import {
   CODE_BYTES_LIMIT,
@@ -16,12 +17,14 @@ import type { Hex } from '../../rules/port.ts';
 import { senders, tokenAddresses, tokensByAddress } from '../../rules/state.ts';
 import type { DumpedAccount } from './account.ts';
 import { lastBlockOf } from './block-number.ts';
+import { type ContractCalls, contractCallsOf } from './contract-calls.ts';
 import type { Dump } from './dump.ts';
 import { ImportedEntries } from './entries.ts';
 import { readErc20 } from './erc20.ts';
 import { tooLarge } from './faults.ts';
 import { checkSupply, type ImportedToken } from './genesis-update.ts';
-import type { ImportOptions } from './options.ts';
+import type { ImportOptions, MovedToken } from './options.ts';
+import { checkSpendable } from './stranded.ts';
 
 export interface Conversion {
   readonly state: ImportedState;
@@ -59,18 +62,29 @@ export async function convert(sources: Sources, output: Pick<Output, 'progress'>
       return { ...account, balance, codeHash: null, slots: [], nonce: replaced.includes(address) ? 0n : account.nonce };
     return { ...account, balance, codeHash: isUndelegated.has(address) ? null : account.codeHash };
   });
-  for (const account of accounts) checkAccount(account, codeOf(dump, account), replaced);
+  // These stand for accounts with keys, whose rights genesis.json decides.
+  const linked = new Set(
+    genesis.members.flatMap(({ accounts }) => accounts.map(each => evmAddressOf(addressOf(each)))),
+  );
+  for (const account of accounts) checkCode(account, codeOf(dump, account), linked.has(account.address));
+  const addresses = [...new Set([...dump.accounts.keys(), ...listed])];
+  const hasKey = (address: Hex): boolean => isUndelegated.has(address) || !dump.accounts.get(address)?.codeHash;
   const firstBlockNumber = lastBlockOf(dump, accounts, options);
   const ether = etherOf(accounts, options.ether ?? genesis.evm?.ether ?? null);
-  const addresses = [...new Set([...dump.accounts.keys(), ...listed])];
-  const moved = await movedTokens(sources, addresses, output);
+  const calls = await contractCallsOf(dump, genesis);
+  const moved = erc20.map(token => movedToken(token, calls, addresses, options, output));
+  // A second run only writes the state file again, for a network that may have begun.
+  if (!genesis.evm?.state) {
+    for (const account of accounts) checkNonce(account, genesis);
+    checkSpendable({ accounts, addresses, hasKey, calls, options }, output);
+  }
   const entries = new ImportedEntries(accounts, dump.codes);
   for (const [i, { symbol }] of moved.entries()) {
     tokenAddresses.set(entries, replaced[i]!, symbol);
     tokensByAddress.set(entries, symbol, replaced[i]!);
   }
-  const hasKey = (address: Hex): boolean => isUndelegated.has(address) || !dump.accounts.get(address)?.codeHash;
-  const allowed = allowSenders(entries, addresses.filter(hasKey), sources);
+  const unlinked = addresses.filter(address => hasKey(address) && !linked.has(address));
+  const allowed = allowSenders(entries, unlinked, options);
   if (entries.size > IMPORTED_ENTRIES_MAX) throw tooLarge();
   return {
     state: { accounts: allowed.map(keylessAccountOf).sort(compareText), entries },
@@ -88,12 +102,12 @@ const isDelegation = (code: Bytes | null): boolean => code?.length === 23 && hex
 
 const isTaken = (address: Hex): boolean => (BigInt(address) < 0x100n ? isPrecompile(address) : isDeadEnd(address));
 
-function checkAccount({ address, balance }: DumpedAccount, code: Bytes | null, replaced: readonly Hex[]): void {
+function checkCode({ address }: DumpedAccount, code: Bytes | null, isLinked: boolean): void {
   const hint = `leave it out with --without-code ${address}`;
-  if (code !== null && isTaken(address))
+  if (code !== null && (isLinked || isTaken(address)))
     throw new FaultError({
       code: 'ADDRESS_TAKEN',
-      message: `the contract at ${address} could never run: the ledger has a precompile or a contract of its own there`,
+      message: `the contract at ${address} could never run: the ledger has a precompile, a contract or an account there`,
       hint,
     });
   if (code !== null && code.length > CODE_BYTES_LIMIT)
@@ -102,11 +116,17 @@ function checkAccount({ address, balance }: DumpedAccount, code: Bytes | null, r
       message: `the contract at ${address} has ${code.length} bytes of code, more than ${CODE_BYTES_LIMIT}`,
       hint,
     });
-  if (balance > 0n && replaced.includes(address))
+}
+
+/** No chain counts this far, but a genesis can begin here, a few steps from the end. */
+const NONCE_NEAR_END = 2n ** 63n;
+
+function checkNonce({ address, nonce }: DumpedAccount, { rulesVersion }: Genesis): void {
+  if (nonce >= NONCE_NEAR_END && rulesVersion < LAST_NONCE_REFUSED)
     throw new FaultError({
-      code: 'NOT_AN_ERC20',
-      message: `${address} holds ${balance} wei, which nobody could take out of a token of the ledger`,
-      hint: `keep it as a contract, or give up that ether with --without-balance ${address}`,
+      code: 'GENESIS_RULES_TOO_OLD',
+      message: `${address} has the nonce ${nonce}, and version ${rulesVersion} of the rules does not stop at the last one`,
+      hint: `set rulesVersion to ${LAST_NONCE_REFUSED} in the genesis`,
     });
 }
 
@@ -119,37 +139,23 @@ function etherOf(accounts: readonly DumpedAccount[], symbol: string | null): Imp
   return ether;
 }
 
-async function movedTokens(
-  { dump, genesis, options }: Sources,
+function movedToken(
+  moved: MovedToken,
+  calls: ContractCalls,
   addresses: readonly Hex[],
+  { withoutTokens = [] }: ImportOptions,
   output: Pick<Output, 'progress'>,
-): Promise<ImportedToken[]> {
-  if (options.erc20 === undefined) return [];
-  const whole = new ImportedEntries(dump.accounts.values(), dump.codes);
-  const tokens: ImportedToken[] = [];
-  for (const moved of options.erc20) {
-    const token = await readErc20(
-      moved,
-      whole,
-      genesis,
-      addresses,
-      output.progress('Reading balances', addresses.length),
-    );
-    checkSupply(token, () => `keep it as a contract: leave out --erc20 ${moved.address}`);
-    tokens.push(token);
-  }
-  return tokens;
+): ImportedToken {
+  const whole = readErc20(moved, calls, addresses, output.progress('Reading balances', addresses.length));
+  const token = { ...whole, balances: new Map(whole.balances.entries().filter(([at]) => !withoutTokens.includes(at))) };
+  checkSupply(token, () => `keep it as a contract: leave out --erc20 ${moved.address}`);
+  return token;
 }
 
 /** Returns those of the addresses that may send. */
-function allowSenders(entries: ImportedEntries, addresses: readonly Hex[], { genesis, options }: Sources): Hex[] {
-  // These stand for accounts with keys, whose rights genesis.json decides.
-  const linked = new Set(
-    genesis.members.flatMap(({ accounts }) => accounts.map(each => evmAddressOf(addressOf(each)))),
-  );
-  const allowed = addresses.filter(address => !isDeadEnd(address) && !linked.has(address));
+function allowSenders(entries: ImportedEntries, addresses: readonly Hex[], { deployer }: ImportOptions): Hex[] {
+  const allowed = addresses.filter(address => !isDeadEnd(address));
   if (allowed.length > ACCOUNTS_MAX) throw tooLarge(`${ACCOUNTS_MAX} addresses`);
-  const { deployer } = options;
   const stranger = deployer?.find(address => address !== 'none' && !allowed.includes(address));
   if (stranger !== undefined)
     throw usageError(`the deployer ${stranger} is not among those who may send`, 'check it, or list it in --addresses');

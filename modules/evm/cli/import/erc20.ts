@@ -2,56 +2,25 @@
  * Reads an ERC-20 by calling it. Its slots do not tell who holds it, because their keys are hashes, so it is asked
  * about every address that is known.
  */
-import { loadInterpreter } from '#evm';
-import type { Genesis } from '../../../../ledger/genesis/genesis.ts';
-import { Overlay, type StateReader } from '../../../../ledger/state/overlay.ts';
 import { isName, NAME_BYTES_MAX } from '../../../../ledger/system/names.ts';
 import { DECIMALS_MAX, isTokenId } from '../../../../ledger/system/tokens/token.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
-import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
-import { bytesOf, hexOf, ZERO_ADDRESS } from '../../rules/addresses.ts';
-import { execute } from '../../rules/execute.ts';
-import { ETHEREUM_GAS_MAX } from '../../rules/gas.ts';
-import { wordOf } from '../../rules/native/abi.ts';
 import type { Hex } from '../../rules/port.ts';
 import { decodeResult, ERC20, findFunction } from '../abi.ts';
+import type { ContractCalls } from './contract-calls.ts';
 import type { ImportedToken } from './genesis-update.ts';
 import type { MovedToken } from './options.ts';
 
-const SELECTORS = {
-  name: '0x06fdde03',
-  symbol: '0x95d89b41',
-  decimals: '0x313ce567',
-  totalSupply: '0x18160ddd',
-  balanceOf: '0x70a08231',
-} as const;
-const WORD_LENGTH = 66;
-
 /** Throws NOT_AN_ERC20 and HOLDERS_MISSING. `onAsked` is told how many of the candidates are done. */
-export async function readErc20(
+export function readErc20(
   { address, symbol: chosen }: MovedToken,
-  state: StateReader,
-  { chainId, genesisTime, limits, rulesVersion }: Genesis,
+  calls: ContractCalls,
   candidates: readonly Hex[],
   onAsked: (count: number) => void,
-): Promise<ImportedToken> {
-  await loadInterpreter();
-
-  function call(data: Hex): Hex {
-    const context = { chainId, state: new Overlay(state), height: 0, time: genesisTime, limits, rulesVersion };
-    const message = { from: ZERO_ADDRESS, to: address, value: 0n, gasLimit: ETHEREUM_GAS_MAX, accessList: [] };
-    const { outcome, output } = runToCompletion(execute(context, { ...message, data: bytesOf(data) }));
-    return outcome === 'success' ? hexOf(output) : '0x';
-  }
-
-  function numberOf(data: Hex): bigint | null {
-    const output = call(data);
-    return output.length < WORD_LENGTH ? null : BigInt(output.slice(0, WORD_LENGTH));
-  }
-
+): ImportedToken {
   const textOf = (name: 'name' | 'symbol'): string => {
-    const output = call(SELECTORS[name]);
+    const output = calls.output(address, name);
     const text = decodeResult(findFunction(ERC20, name, 0), output);
     return typeof text === 'string' && text !== output ? text.trim() : '';
   };
@@ -59,8 +28,8 @@ export async function readErc20(
   const refused = (what: string, hint = 'check the address; without --erc20, a contract stays as it is'): FaultError =>
     new FaultError({ code: 'NOT_AN_ERC20', message: `${address} ${what}`, hint });
 
-  const supply = numberOf(SELECTORS.totalSupply);
-  const decimals = numberOf(SELECTORS.decimals);
+  const supply = calls.number(address, 'totalSupply');
+  const decimals = calls.number(address, 'decimals');
   if (supply === null || decimals === null) throw refused('does not answer totalSupply and decimals');
   if (decimals > DECIMALS_MAX) throw refused(`has ${decimals} decimals, but a token has at most ${DECIMALS_MAX}`);
   const symbol = chosen ?? textOf('symbol');
@@ -69,7 +38,7 @@ export async function readErc20(
   const balances = new Map<Hex, bigint>();
   for (const [i, holder] of candidates.entries()) {
     // Some tokens revert for the address 0. The supply shows if that has hidden a balance.
-    const balance = numberOf(`${SELECTORS.balanceOf}${wordOf(holder).slice(2)}`) ?? 0n;
+    const balance = calls.number(address, 'balanceOf', holder) ?? 0n;
     if (balance > 0n) balances.set(holder, balance);
     onAsked(i + 1);
   }

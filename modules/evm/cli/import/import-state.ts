@@ -53,7 +53,7 @@ export async function importState(
   if (genesis.evm?.state && id !== genesisId(genesis)) throw importedAlready(genesisFile);
   await replaceLargeFile(stateFileOf(genesisFile), counted(conversion.state, output.progress('Writing bytes', bytes)));
   if (!genesis.evm?.state) await replaceLargeFile(genesisFile, [utf8(after.text)]);
-  warnOfDelegations(conversion, output);
+  for (const warning of warningsOf(conversion, options)) output.warn(`warning: ${warning}`);
   return { genesisId: id, stateRoot: root, isRootCompared: dump.root !== null, ...summaryOf(conversion, genesis) };
 }
 
@@ -135,12 +135,18 @@ function summaryOf({ accounts, state, parameters, tokens, undelegated }: Convers
   };
 }
 
-function warnOfDelegations({ undelegated }: Conversion, output: Output): void {
+const NONCE_LAST = 2n ** 64n - 1n;
+
+function* warningsOf({ undelegated, accounts }: Conversion, { erc20 = [] }: ImportOptions): Generator<string> {
   if (undelegated.length > 0)
-    output.warn(
-      `warning: the delegations (EIP-7702) of ${undelegated.length} addresses, such as ${undelegated[0]}, ` +
-        'are left out: only their own keys can send for them',
-    );
+    yield `the delegations (EIP-7702) of ${undelegated.length} addresses, such as ${undelegated[0]}, ` +
+      'are left out: only their own keys can send for them';
+  for (const { address } of erc20)
+    yield `only the balances of ${address} are imported: its allowances and its other functions end`;
+  const exhausted = accounts.filter(({ nonce }) => nonce === NONCE_LAST);
+  if (exhausted.length > 0)
+    yield `${exhausted.length} addresses, such as ${exhausted[0]!.address}, have the last nonce: ` +
+      'as on the old chain, they can neither send transactions nor create contracts (EIP-2681)';
 }
 
 const importedAlready = (path: string): FaultError =>

@@ -39,6 +39,17 @@ export function* scan(first: Token, visit: (name: string, token: Token) => void 
 export const textOf = (token: Token): string | null =>
   token.name === 'stringValue' || token.name === 'numberValue' ? token.value : null;
 
+/** GoQuorum writes the value of `--incompletes` before a dump that is one object, and advice if that is true. */
+const PREFACE = /^(false|If you want to include accounts[^{]*true)\s*(?=\{)/;
+
+async function* withoutPreface(pieces: AsyncIterable<string>): AsyncGenerator<string> {
+  let isFirst = true;
+  for await (const piece of pieces) {
+    yield isFirst ? piece.replace(PREFACE, '') : piece;
+    isFirst = false;
+  }
+}
+
 /** Runs `read` for each document. `onRead` is told how many bytes are read. Throws DUMP_NOT_JSON. */
 export async function readDocuments(
   path: string,
@@ -64,7 +75,8 @@ export async function readDocuments(
   const source = createReadStream(path);
   source.on('data', () => onRead(source.bytesRead));
   try {
-    await pipeline(source, decodeTextPieces, parser.asStream({ jsonStreaming: true, streamValues: false }), tokens);
+    const tokenizer = parser.asStream({ jsonStreaming: true, streamValues: false });
+    await pipeline(source, decodeTextPieces, withoutPreface, tokenizer, tokens);
   } catch (error) {
     if (error instanceof FaultError) throw error;
     if (isSystemError(error)) throw Object.assign(error, { path });

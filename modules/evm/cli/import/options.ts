@@ -22,6 +22,8 @@ export interface ImportOptions {
   readonly erc20?: readonly MovedToken[];
   readonly withoutBalance?: readonly Hex[];
   readonly withoutCode?: readonly Hex[];
+  readonly withoutTokens?: readonly Hex[];
+  readonly withoutAllowances?: boolean;
 }
 
 export const isEthereumAddress = (text: string): boolean => /^0x[\da-f]{40}$/i.test(text);
@@ -56,4 +58,6 @@ export const importOptions = (): Option[] => [
   listOption('--erc20 <address[=symbol]>', 'replace this contract by a token of the ledger', parseMovedToken),
   listOption('--without-balance <address>', 'leave out the ether of this address', parseAddress),
   listOption('--without-code <address>', 'leave out the code and storage of this address', parseAddress),
+  listOption('--without-tokens <address>', 'give up the tokens of this address, whose code is left out', parseAddress),
+  new Option('--without-allowances', 'with --erc20, go on although contracts have approved spenders'),
 ];

@@ -1,13 +1,20 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { encodeDeployData } from 'viem';
+import { concat, encodeDeployData, keccak256, pad } from 'viem';
 import { describe, expect, it } from 'vitest';
 import { genesisBlock } from '../../../../ledger/genesis/block.ts';
+import { LAST_NONCE_REFUSED } from '../../../../ledger/rules-version.ts';
 import { accounts } from '../../../../ledger/system/members/account.ts';
 import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import { balanceOf, tokens } from '../../../../ledger/system/tokens/token.ts';
 import { parametersOf } from '../../../../ledger/system/validators/parameters.ts';
-import { hexOf, keylessAccountOf, LEDGER_ADDRESS, tokenAddressOf } from '../../../../modules/evm/rules/addresses.ts';
+import {
+  hexOf,
+  keylessAccountOf,
+  LEDGER_ADDRESS,
+  tokenAddressOf,
+  ZERO_ADDRESS,
+} from '../../../../modules/evm/rules/addresses.ts';
 import { wordOf } from '../../../../modules/evm/rules/native/abi.ts';
 import type { Hex } from '../../../../modules/evm/rules/port.ts';
 import {
@@ -96,11 +103,19 @@ it('writes the same files from each form of a state', async () => {
     name,
     { comment: 'a note', privateKey: '01', ...each },
   ]);
+  const [first, ...others] = Object.entries(JSON.parse(sample('geth-object')).accounts);
+  const pages = [
+    { root: ROOT, accounts: Object.fromEntries([first!]), next: 'AQ==' },
+    { root: ROOT, accounts: Object.fromEntries(others) },
+  ];
   const forms = [
     ...['genesis', 'geth-lines', 'geth-object', 'debug-dump-block', 'anvil'].map(sample),
     JSON.stringify(entries),
     JSON.stringify({ genesis: { alloc: Object.fromEntries(besu) }, blockchain: { nodes: { count: 4 } } }),
     sample('genesis').replace('"1000000000000000000001"', '1000000000000000000001'),
+    sample('genesis').replace(/"(balance|nonce|code|storage)"/g, name => name.toUpperCase()),
+    `false ${sample('geth-object')}`,
+    pages.map(page => JSON.stringify(page)).join('\n'),
     [head, ...rest.toReversed()].join('\n'),
     Buffer.from(`\ufeff${LINES.replaceAll('\n', '\r\n')}`, 'utf16le'),
   ];
@@ -111,6 +126,16 @@ it('writes the same files from each form of a state', async () => {
     results.push(written());
   }
   for (const result of results) expect(result).toEqual(results[0]);
+});
+
+it('takes a line without an address for that of address 0, if the state root agrees', async () => {
+  const root = (await site().run(alloc({ [ZERO_ADDRESS]: { balance: '1' } }))).json().stateRoot;
+  const { address, key, ...line } = JSON.parse(LINES.split('\n').find(each => each.includes(PRECOMPILE))!);
+  for (const named of [{}, { key: keccak256(ZERO_ADDRESS) }]) {
+    const { tree } = await site().imported(JSON.stringify({ root }) + JSON.stringify({ ...line, ...named }));
+    expect(balanceOf(tree, 'ETH', keylessAccountOf(ZERO_ADDRESS))).toBe(1n);
+  }
+  expect((await site().run(LINES.replace(/,"address":"0x0+1","key":"\w+"/, ''))).stderr).toContain('DUMP_INCOMPLETE');
 });
 
 const withoutLine = (index: number): string => LINES.split('\n').toSpliced(index, 1).join('\n');
@@ -142,18 +167,36 @@ it.each<[string, string, string, ...string[]]>([
   ['DUMP_INVALID', 'not an address', alloc({ '0x12': {} })],
   ['DUMP_INVALID', 'whole bytes', alloc({ [CONTRACT]: { code: '0x600' } })],
   ['DUMP_INVALID', 'decimal or hex', alloc({ [OWNER]: { nonce: '10' } })],
+  ['DUMP_INVALID', '"0x10" if it is for Besu', alloc({ [OWNER]: { nonce: 10 } })],
+  ['DUMP_INVALID', '"0xa" if the file is for geth', JSON.stringify({ [OWNER]: { nonce: 10 } })],
+  ['DUMP_INVALID', 'did you mean balance?', alloc({ [OWNER]: { balanse: '1' } })],
+  ['DUMP_INVALID', 'unknown field "wei"', alloc({ [OWNER]: { wei: '1' } })],
+  ['DUMP_INVALID', 'did you mean storage?', `{"address":"${CONTRACT}","code":"0x00","storag":{"0x1":"0x1"}}`],
+  ['DUMP_INVALID', 'balance twice', alloc({ [OWNER]: { balance: '1', Balance: null } })],
+  ['DUMP_INVALID', 'storage twice', alloc({ [CONTRACT]: { storage: { '0x1': '0x1' }, Storage: { '0x2': '0x1' } } })],
+  ['DUMP_INVALID', 'other address', alloc({ [OWNER]: { address: OTHER } })],
+  ['DUMP_INVALID', 'again in alloc', `{"alloc":{"${OWNER}":{}},"alloc":{"${OTHER}":{}}}`],
+  ['DUMP_INVALID', 'again at its top level', JSON.stringify({ alloc: { [OWNER]: {} }, [OTHER]: { balance: '1' } })],
+  ['DUMP_INVALID', '"Alloc" has a balance', JSON.stringify({ alloc: {}, Alloc: { [OTHER]: { balance: '1' } } })],
+  ['DUMP_INVALID', 'neither an address', JSON.stringify({ [OWNER]: {}, [OTHER.slice(3)]: { balance: '1' } })],
+  ['DUMP_INVALID', 'no address', JSON.stringify({ alloc: { [CONTRACT]: {} }, storage: { '0x1': '0x1' } })],
+  ['DUMP_INVALID', 'no accounts', `${ether('1')}{"adress":"${OTHER}","balanse":"1"}`],
+  ['DUMP_INVALID', 'geth dump NUMBER', ''],
   ['DUMP_INVALID', 'whole number', ether(1e21)],
   ['DUMP_INVALID', 'whole number', ether('-1')],
   ['GENESIS_SUPPLY_TOO_LARGE', `--without-balance ${OWNER}`, ether(String(2n ** 128n))],
   ['ADDRESS_TAKEN', '--without-code', alloc({ [PRECOMPILE]: { code: '0x00' } })],
   ['ADDRESS_TAKEN', '--without-code', alloc({ [LEDGER_ADDRESS]: { code: '0x00' } })],
   ['ADDRESS_TAKEN', '--without-code', alloc({ [tokenAddressOf('QRT')]: { code: '0x00' } })],
+  ['ADDRESS_TAKEN', '--without-code', alloc({ [evmAddressOf(alice.address)]: { code: '0x00' } })],
+  ['BALANCE_STRANDED', `--without-balance ${CONTRACT}`, LINES, '--without-code', CONTRACT],
+  ['BALANCE_STRANDED', 'for a token', alloc({ [tokenAddressOf('QRT')]: { balance: '1' } })],
   ['CODE_TOO_LARGE', '--without-code', alloc({ [CONTRACT]: { code: '00'.repeat(131_073) } })],
   ['TOKEN_EXISTS', '--ether', LINES, '--ether', 'QRT'],
   ['NOT_AN_ERC20', 'does not answer', LINES, '--erc20', OWNER, '--without-balance', OWNER],
-  ['NOT_AN_ERC20', 'holds 5 wei', LINES, '--erc20', CONTRACT],
   ['GENESIS_UNKNOWN_MEMBER', 'nobody', LINES, '--member', 'nobody'],
   ['USAGE', 'has no account', LINES, '--without-balance', OTHER],
+  ['USAGE', '--without-tokens', LINES, '--without-tokens', OWNER],
   ['USAGE', 'who may send', LINES, '--deployer', CONTRACT],
 ])('refuses with %s, names %s, and writes nothing', async (code, words, dump, ...options) => {
   const { run, written } = site();
@@ -162,6 +205,16 @@ it.each<[string, string, string, ...string[]]>([
   expect(stderr).toMatch(`error: ${code}: `);
   expect(stderr).toContain(words);
   expect(written()).toEqual(before);
+});
+
+it('takes the last nonce only under rules that stop there', async () => {
+  const dump = (nonce: bigint) => alloc({ [OWNER]: { nonce: `0x${nonce.toString(16)}` } });
+  const before = site({ ...genesisJson(), rulesVersion: LAST_NONCE_REFUSED - 1 });
+  for (const nonce of [2n ** 64n - 1n, 2n ** 64n - 2n])
+    expect((await before.run(dump(nonce))).stderr).toMatch(/GENESIS_RULES_TOO_OLD.*nonce/);
+  const { tree, stderr } = await site().imported(dump(2n ** 64n - 1n));
+  expect(evmAccounts.get(tree, OWNER)!.nonce).toBe(2n ** 64n - 1n);
+  expect(stderr).toContain('have the last nonce');
 });
 
 it('refuses a genesis under its own chain id, but not a dump with nonces', async () => {
@@ -245,6 +298,65 @@ describe('an ERC-20', () => {
     expect([tokenAddresses.get(tree, 'COIN'), tokensByAddress.get(tree, coin)]).toEqual([coin, 'COIN']);
     expect([evmAccounts.get(tree, coin), senders.get(tree, coin)]).toEqual([null, null]);
     expect(accounts.get(tree, keylessAccountOf(OTHER))).toMatchObject({ member: 'org0' });
+  });
+
+  const slotIn = (mapping: Hex, address: Hex): Hex => keccak256(concat([pad(address), pad(mapping)]));
+  /** The code of the coin, with one base unit for each of the holders. */
+  const coinOf = (holders: readonly Hex[], more = {}) => ({
+    code,
+    storage: {
+      '0x2': wordOf(BigInt(holders.length)),
+      ...Object.fromEntries(holders.map(holder => [slotIn('0x0', holder), '0x1'])),
+      ...more,
+    },
+  });
+  const moving = (address: Hex, symbol: string) => ['--erc20', `${address}=${symbol}`];
+
+  it.each<[string, object, string[], Hex]>([
+    ['its own tokens', { [coin]: coinOf([OWNER, coin]) }, moving(coin, 'A'), coin],
+    [
+      'another token that is moved',
+      { [coin]: coinOf([OWNER, OTHER]), [OTHER]: coinOf([OWNER]) },
+      [...moving(coin, 'A'), ...moving(OTHER, 'B')],
+      OTHER,
+    ],
+    ['a token that stays a contract', { [coin]: coinOf([OWNER]), [OTHER]: coinOf([coin]) }, moving(coin, 'A'), coin],
+    [
+      'tokens of a contract whose code is left out',
+      { [coin]: coinOf([OWNER, OTHER]), [OTHER]: { code: '0x00' } },
+      [...moving(coin, 'A'), '--without-code', OTHER],
+      OTHER,
+    ],
+  ])('does not strand %s, unless they are given up', async (_what, contracts, options, holder) => {
+    const { run, imported } = site();
+    // It answers every call with 1.
+    const state = alloc({ [OWNER]: {}, [CONTRACT]: { code: '0x60015f5260205ff3' }, ...contracts });
+    const { stderr } = await run(state, ...options);
+    expect(stderr).toMatch(new RegExp(`BALANCE_STRANDED: ${holder} holds 1 base units.*--without-tokens ${holder}`));
+    const { tree } = await imported(state, ...options, '--without-tokens', holder);
+    expect(tokens.get(tree, 'A')!.supply).toBe(1n);
+    expect(balanceOf(tree, 'A', keylessAccountOf(OWNER))).toBe(1n);
+  });
+
+  it('does not strand its ether', async () => {
+    const state = alloc({ [OWNER]: {}, [coin]: { ...coinOf([OWNER]), balance: '5' } });
+    expect((await site().run(state, ...moving(coin, 'A'))).stderr).toMatch(/BALANCE_STRANDED.*holds 5 wei/);
+  });
+
+  it('ends the allowances of keys with a warning, and those of contracts only with consent', async () => {
+    const approvedBy = (owner: Hex) =>
+      alloc({
+        [OWNER]: {},
+        [OTHER]: {},
+        [CONTRACT]: { code: '0x00' },
+        [coin]: coinOf([OWNER, CONTRACT], { [slotIn(slotIn('0x1', owner), OTHER)]: '0x1' }),
+      });
+    expect((await site().imported(approvedBy(OWNER), ...moving(coin, 'A'))).stderr).toContain('its allowances');
+    const { run } = site();
+    const { stderr } = await run(approvedBy(CONTRACT), ...moving(coin, 'A'));
+    expect(stderr).toContain(`BALANCE_STRANDED: the contract ${CONTRACT} lets ${OTHER} spend`);
+    const consented = await run(approvedBy(CONTRACT), ...moving(coin, 'A'), '--without-allowances');
+    expect(consented.json().tokens).toMatchObject([{ holders: 2 }]);
   });
 
   it('can get another symbol, if that is free', async () => {
