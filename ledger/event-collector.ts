@@ -1,3 +1,4 @@
+import { eventBytes } from './budget/measure.ts';
 import { fromUtf8, utf8 } from './types/bytes.ts';
 import { ATTRIBUTES_MAX, CONCERNS_BYTES_MAX, type LedgerEvent, VALUE_BYTES_MAX } from './types/receipt.ts';
 
@@ -7,7 +8,7 @@ import { ATTRIBUTES_MAX, CONCERNS_BYTES_MAX, type LedgerEvent, VALUE_BYTES_MAX }
  */
 export interface EventCollector {
   /** Drops the events of the previous transaction. */
-  reset(eventsMax: number): void;
+  reset(eventsMax: number, bytesMax: number): void;
   emit(kind: string, attributes: Readonly<Record<string, string>>): void;
   isTooLarge(): boolean;
   events(): readonly LedgerEvent[];
@@ -34,17 +35,21 @@ const NONE: LedgerEvent[] = [];
 export function createEventCollector(): EventCollector {
   let events: LedgerEvent[] = NONE;
   let eventsMax = 0;
+  let bytesLeft = 0;
   let tooLarge = false;
   return {
-    reset(max) {
+    reset(max, bytesMax) {
       eventsMax = max;
+      bytesLeft = bytesMax;
       events = NONE;
       tooLarge = false;
     },
     emit(kind, attributes) {
-      if (events.length >= eventsMax || !fits(attributes)) tooLarge = true;
-      else if (events.length === 0) events = [{ kind, attributes }];
-      else events.push({ kind, attributes });
+      const event = { kind, attributes };
+      bytesLeft -= eventBytes(event);
+      if (events.length >= eventsMax || bytesLeft < 0 || !fits(attributes)) tooLarge = true;
+      else if (events.length === 0) events = [event];
+      else events.push(event);
     },
     isTooLarge: () => tooLarge,
     events: () => events,

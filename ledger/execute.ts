@@ -28,6 +28,7 @@ import {
   ACCESSES_LIMITED,
   BYTES_BUDGETED,
   LONG_RECEIPTS,
+  RECEIPT_BYTES_LIMITED,
   TRANSACTION_WEIGHT_LIMITED,
   WEIGHT_LIMITED,
 } from './rules-version.ts';
@@ -40,7 +41,7 @@ import { assert } from './types/assert.ts';
 import type { Bytes } from './types/bytes.ts';
 import { err, FaultError, ok, type Result, unwrap } from './types/errors.ts';
 import type { Height, Millis, TransactionId } from './types/ids.ts';
-import { EVENTS_MAX, type Receipt } from './types/receipt.ts';
+import { EVENTS_BYTES_MAX, EVENTS_MAX, type Receipt } from './types/receipt.ts';
 import type { Successor } from './types/succession.ts';
 import type { Coroutine } from './types/support/coroutine.ts';
 import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
@@ -366,8 +367,9 @@ function applyOperations(
   apply: Apply,
 ): Receipt {
   const start = state.checkpoint();
-  const { transaction } = context;
-  collector.reset(eventsMaxOf(context.rulesVersion, operations));
+  const { transaction, rulesVersion } = context;
+  const bytesMax = rulesVersion >= RECEIPT_BYTES_LIMITED ? EVENTS_BYTES_MAX : Number.POSITIVE_INFINITY;
+  collector.reset(eventsMaxOf(rulesVersion, operations), bytesMax);
   let counted = 0;
   for (let index = 0; index < operations.length; index++) {
     const operation = operations[index]!;

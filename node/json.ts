@@ -18,7 +18,7 @@ export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt) =>
 
 /**
  * Approximate length of a page in JSON. Without this bound, anybody could put so much into another account's list that
- * no response could hold it. A single item is at most a few MB, since the events of a receipt are bounded.
+ * no response could hold it.
  */
 const PAGE_LENGTH_MAX = 1024 * 1024;
 

@@ -59,7 +59,6 @@ export {
   createReservation,
   type Method,
   method,
-  RESPONSE_BYTES_MAX,
   type Reserve,
 } from './rpc/method.ts';
 export {

@@ -11,7 +11,6 @@ import {
   headersFor,
   type Post,
   postTo as postByFetch,
-  RESPONSE_BYTES_MAX,
   type Reply,
   TOO_LARGE,
 } from './http-post.ts';
@@ -21,6 +20,7 @@ const http = process.getBuiltinModule('node:http');
 
 import type { NodeUrl } from './node-url.ts';
 import { credentialsOf } from './node-url.ts';
+import { RECEIPT_RESPONSE_BYTES_MAX } from './response-size.ts';
 import { tryParseJson } from './untrusted-json.ts';
 
 const initialFetch = globalThis.fetch;
@@ -66,7 +66,7 @@ function send(url: URL, options: RequestOptions, body: string, signal: AbortSign
       response.on('error', onError);
       response.on('data', (chunk: Uint8Array) => {
         bytes += chunk.length;
-        if (bytes > RESPONSE_BYTES_MAX) fail(new Error(TOO_LARGE));
+        if (bytes > RECEIPT_RESPONSE_BYTES_MAX) fail(new Error(TOO_LARGE));
         else chunks.push(chunk);
       });
       response.on('end', () => {

@@ -2,11 +2,11 @@
 
 import type { NodeUrl } from './node-url.ts';
 import { credentialsOf } from './node-url.ts';
+import { RECEIPT_RESPONSE_BYTES_MAX } from './response-size.ts';
 import { tryParseJson } from './untrusted-json.ts';
 
-/** Without this bound, a faulty server could fill the client's memory. Nodes send at most 16 MiB. */
-export const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
-export const TOO_LARGE = `an answer of more than ${RESPONSE_BYTES_MAX} bytes`;
+/** Without a bound, a faulty server could fill the client's memory. */
+export const TOO_LARGE = `an answer of more than ${RECEIPT_RESPONSE_BYTES_MAX} bytes`;
 
 export const FINAL_HEIGHT_HEADER = 'quorate-final-height';
 export const GENESIS_HEADER = 'quorate-genesis';
@@ -44,7 +44,7 @@ export async function readText(response: Response): Promise<string> {
   const reader = response.body?.getReader();
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
     bytes += part.value.length;
-    if (bytes > RESPONSE_BYTES_MAX) {
+    if (bytes > RECEIPT_RESPONSE_BYTES_MAX) {
       await reader?.cancel();
       throw new Error(TOO_LARGE);
     }

@@ -119,6 +119,9 @@ const DOUBT_AFTER_MS = 500;
 const mayHaveExecuted = ({ code, data }: Fault): boolean =>
   ['INTERNAL_ERROR', 'STORE_DAMAGED', 'STORE_FAILED', 'DISK_FULL'].includes(code) || data?.executed === true;
 
+/** Whether a call of a batch may have an answer if it is sent alone. */
+const isCrowdedOut = ({ code }: Fault): boolean => code === 'RESPONSE_TOO_LARGE';
+
 /** Errors that occur before a connection exists. After any other error, the node may have received the call. */
 const CONNECT_ERRORS = [
   'ECONNREFUSED',
@@ -230,6 +233,7 @@ async function send<T>(
     }
     const answer = call.message.parse(url, reply.json);
     if (!answer.ok && mayHaveExecuted(answer.error)) call.onResponseLost?.();
+    if (lane !== null && !answer.ok && isCrowdedOut(answer.error)) return await send(node, call, null, cancelled);
     if (answer.ok || answer.error.code !== 'BAD_ANSWER') return acceptIfCurrent(answer, node, reply, call);
     node.isIdentified = false;
     const refusal = accessFault(url, reply.status);
@@ -307,7 +311,8 @@ async function repeatUnserved<R extends Result<unknown, Fault>>(
   hasOtherNodes: boolean,
   repeat: (index: number) => Promise<R>,
 ): Promise<void> {
-  const isUnserved = (fault: Fault) => isTransient(fault) || (hasOtherNodes && isNodeSpecific(fault));
+  const isUnserved = (fault: Fault) =>
+    isTransient(fault) || isCrowdedOut(fault) || (hasOtherNodes && isNodeSpecific(fault));
   const mayPass = (answer: R) => !answer.ok && isTransient(answer.error);
   const unserved = answers.flatMap((answer, i) => (!answer.ok && isUnserved(answer.error) ? [i] : []));
   /** A node that is busy or down may have what the first one lacks, so the fault of that one must not look final. */

@@ -1,15 +1,18 @@
 /** How much a recorded transaction counts. It is part of the rules, and must be cheap: nothing is encoded for it. */
 
 import { HASH_LENGTH } from '../types/ids.ts';
-import type { Receipt } from '../types/receipt.ts';
+import type { LedgerEvent, Receipt } from '../types/receipt.ts';
 
-/** The id and the texts of a receipt. A text counts by its UTF-16 code units, which are known without reading it. */
+/** A text counts by its UTF-16 code units, which are known without reading it. */
+export function eventBytes({ kind, attributes }: LedgerEvent): number {
+  let bytes = kind.length;
+  for (const name in attributes) bytes += name.length + attributes[name]!.length;
+  return bytes;
+}
+
+/** The id and the texts of a receipt. */
 export function receiptBytes({ code, concerns, events }: Receipt): number {
   let bytes = HASH_LENGTH + code.length + concerns.length;
-  for (let i = 0; i < events.length; i++) {
-    const { kind, attributes } = events[i]!;
-    bytes += kind.length;
-    for (const name in attributes) bytes += name.length + attributes[name]!.length;
-  }
+  for (let i = 0; i < events.length; i++) bytes += eventBytes(events[i]!);
   return bytes;
 }

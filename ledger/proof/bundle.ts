@@ -21,7 +21,8 @@ const TAG = 'quorate/proof/1' satisfies Tag;
 const WORK_TAG = 'quorate/work-proof/1' satisfies Tag;
 
 /** Verifiers refuse larger bundles. */
-export const PROOF_BYTES_MAX = 32 * 1024 * 1024;
+/** It must hold the largest receipt of any version of the rules. */
+export const PROOF_BYTES_MAX = 64 * 1024 * 1024;
 export const SET_CHANGES_MAX = 1_000;
 /**
  * These headers take at most about 11 MB. With a value and its proof, and encoded in base64, this still fits into a

@@ -9,6 +9,8 @@ export const EVENTS_MAX = 16_000;
 export const ATTRIBUTES_MAX = 16;
 /** Bytes of an attribute's value. */
 export const VALUE_BYTES_MAX = 1024;
+/** All events of a receipt together, as the budget counts them. Earlier rules allowed up to 35 MB. */
+export const EVENTS_BYTES_MAX = 8 * 1024 * 1024;
 export const CONCERNS_BYTES_MAX = 1024;
 
 /** An event that an operation emits for subscribers and indexes. */

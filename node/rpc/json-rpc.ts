@@ -7,21 +7,14 @@
  * request.
  */
 
+import { RESPONSE_BYTES_MAX, responseBytesMaxOf } from '../../client/rpc/response-size.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { HASHED_LENGTH_MAX } from '../../ledger/types/json.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
 import { cancelled, ERRORS, errorObject, fault, publicFault, responseBacklogFull } from '../errors.ts';
 import { createGroup, createTurnBudget, type Slices } from '../scheduling/scheduler.ts';
 import { scopeFault } from './auth/scopes.ts';
-import {
-  type CallContext,
-  LARGE_BYTES,
-  LARGE_REQUEST_BYTES,
-  type Method,
-  type Params,
-  RESPONSE_BYTES_MAX,
-  VALUE_BYTES,
-} from './method.ts';
+import { type CallContext, LARGE_BYTES, LARGE_REQUEST_BYTES, type Method, type Params, VALUE_BYTES } from './method.ts';
 import type { Reporter } from './ports.ts';
 
 /**
@@ -194,7 +187,7 @@ async function respondToCall(request: unknown, dispatcher: Dispatcher, context: 
     return errorText(call.id, context.isCancelled ? cancelled() : methodNotFound(call.method, dispatcher));
   }
 
-  const result = await invokeMethod(method, call.params, dispatcher, context, serialize);
+  const result = await invokeMethod(method, call.params, dispatcher, context, value => serialize(value, method));
   if (call.id === undefined) return null;
   return result.ok ? resultText(call.id, result.value) : errorText(call.id, result.error);
 }
@@ -241,9 +234,9 @@ export async function invokeMethod<T>(
 
 const resultText = (id: Id, json: string): string => `{"jsonrpc":"2.0","result":${json},"id":${JSON.stringify(id)}}`;
 
-function serialize(value: unknown): Result<string, Fault> {
+function serialize(value: unknown, { name }: Method): Result<string, Fault> {
   const json = JSON.stringify(value);
-  return Buffer.byteLength(json) > RESPONSE_BYTES_MAX ? err(afterExecution(tooLarge())) : ok(json);
+  return Buffer.byteLength(json) > responseBytesMaxOf(name) ? err(afterExecution(tooLarge())) : ok(json);
 }
 
 export function tooLarge(): Fault {

@@ -18,8 +18,6 @@ import type { Awaitable } from './ports.ts';
 import type { ValueOf } from './schemas.ts';
 import { runInTurn, runWork, type WorkClass } from './work.ts';
 
-/** Bytes of a whole response. Without this bound, a single request could fill the node's memory. */
-export const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 /** Responses of at least this size count against the quota of {@link CallContext.tryReserve}. */
 export const LARGE_BYTES = 64 * 1024;
 /**

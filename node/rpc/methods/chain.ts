@@ -1,5 +1,7 @@
 import * as v from 'valibot';
+import { RESPONSE_BYTES_MAX } from '../../../client/rpc/response-size.ts';
 import { outcomeOf } from '../../../client/transactions/outcome.ts';
+import { receiptBytes } from '../../../ledger/budget/measure.ts';
 import { LIMITS_DEFAULT } from '../../../ledger/genesis/genesis.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { BlockId, Height } from '../../../ledger/types/ids.ts';
@@ -12,7 +14,7 @@ import { VERSION } from '../../version.ts';
 import { historyObject } from '../history.ts';
 import { tooLarge } from '../json-rpc.ts';
 import type { Lag } from '../lag.ts';
-import { type CallContext, type Method, method, RESPONSE_BYTES_MAX } from '../method.ts';
+import { type CallContext, type Method, method } from '../method.ts';
 import { encodeCursor, numericCursor, pageObject, pageParams } from '../pagination.ts';
 import type { BlockSummary, ChainReader, StoredBlock } from '../ports.ts';
 import type { KnownOperations } from '../presentation.ts';
@@ -261,6 +263,7 @@ function* presentTransactions(chain: ChainReader, { block }: StoredBlock, operat
     presented.push({ ...presentTransaction(transaction, operations), receipt: receipt ? outcomeOf(receipt) : null });
     // Measuring small transactions would slow down ordinary blocks.
     if (transaction.size >= BYTES_PER_CALL) length += JSON.stringify(presented.at(-1)).length;
+    else if (receipt) length += receiptBytes(receipt);
     if (length > RESPONSE_BYTES_MAX) return null;
   }
   return presented;

@@ -134,6 +134,20 @@ describe('execution of a block', () => {
     throwing.mockRestore();
   });
 
+  it.each([
+    [7, 600, ''],
+    [8, 500, ''],
+    [8, 600, 'RECEIPT_TOO_LARGE'],
+  ])('under version %i, answers %i events of 16 KiB with "%s"', (rulesVersion, count, code) => {
+    const net = createTestLedger(undefined, rulesVersion);
+    const attributes = Object.fromEntries(Array.from({ length: 16 }, (_, i) => [`a${i}`, 'x'.repeat(1_024)]));
+    using _ = vi.spyOn(transfer, 'apply').mockImplementation(({ emit }) => {
+      for (let i = 0; i < count; i++) emit('a.b', attributes);
+      return { ok: true };
+    });
+    expect(applyTransactions(net.rules, net.start, [pay(clerk)]).receipts[0]!.code).toBe(code);
+  });
+
   const filling = op(put, { key: 'a', value: new Uint8Array(1_000), ttlMs: null, condition: null });
   const free = 100 + Math.floor(filling.payload.length / 3);
   /** The number of entries that an operation writes beyond the free ones, and their value. */
@@ -269,7 +283,7 @@ describe('data that exceeds the limits of a receipt', () => {
     [true, emit => Array.from({ length: 2_001 }, () => emit('a.b', {}))],
   ])('is detected in events: %s', (expected, fill) => {
     const emitter = createEventCollector();
-    emitter.reset(2_000);
+    emitter.reset(2_000, Number.POSITIVE_INFINITY);
     fill(emitter.emit);
     expect(emitter.isTooLarge()).toBe(expected);
     const encoded = encode(receipt, {

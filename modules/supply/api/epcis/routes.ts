@@ -4,6 +4,7 @@
  */
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
+import { RESPONSE_BYTES_MAX } from '../../../../client/rpc/response-size.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
@@ -17,7 +18,6 @@ import {
   formatTimestamp,
   JSON_HEADERS,
   PAGE_ITEMS_MAX,
-  RESPONSE_BYTES_MAX,
   type Reserve,
   type RoutePorts,
   responseBacklogFull,

@@ -3,9 +3,10 @@ import http, { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { postTo as postByFetch, RESPONSE_BYTES_MAX, TOO_LARGE } from '../../../../client/rpc/http-post.ts';
+import { postTo as postByFetch, TOO_LARGE } from '../../../../client/rpc/http-post.ts';
 import { postTo as postUnderNode } from '../../../../client/rpc/http-post-node.ts';
 import { type NodeUrl, parseNodeUrl } from '../../../../client/rpc/node-url.ts';
+import { RECEIPT_RESPONSE_BYTES_MAX } from '../../../../client/rpc/response-size.ts';
 import { deadUrl } from '../../../unit/client/stub-server.ts';
 
 async function serve(listener: RequestListener): Promise<NodeUrl> {
@@ -59,7 +60,7 @@ describe.each([
   });
 
   it('stops reading a response that is too large', async () => {
-    const node = await serve((_, response) => response.write(new Uint8Array(RESPONSE_BYTES_MAX + 1)));
+    const node = await serve((_, response) => response.write(new Uint8Array(RECEIPT_RESPONSE_BYTES_MAX + 1)));
     await expect(postTo(node)('', never)).rejects.toThrow(TOO_LARGE);
   });
 

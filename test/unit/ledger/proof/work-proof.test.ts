@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { RESPONSE_BYTES_MAX } from '../../../../client/rpc/response-size.ts';
 import { blockId, identify } from '../../../../ledger/crypto/ids.ts';
 import {
   PROOF_BYTES_MAX,
@@ -16,7 +17,6 @@ import type { ChainId } from '../../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
 import { HARDNESS_MAX, meetsTarget, workOf } from '../../../../ledger/types/work/hardness.ts';
 import { childSeal, encodeSeal, NONCE_BYTES, sealOf } from '../../../../ledger/types/work/seal.ts';
-import { RESPONSE_BYTES_MAX } from '../../../../node/rpc/method.ts';
 import { makeChain, setOf } from './proof-chain.ts';
 import { INTERVAL_MS, mineChain, mined, OWN, stateKey, stateValue, workGenesis } from './work-chain.ts';
 
