@@ -145,7 +145,10 @@ function refuse(reason: Fault, id: Id = null): Response {
 }
 
 export function errorText(id: Id, reason: Fault): string {
-  return JSON.stringify({ jsonrpc: '2.0', error: errorObject(reason), id });
+  const { code, message, data } = errorObject(reason);
+  // If an error has `data`, clients such as web3j show nothing else of it.
+  const error = { code, message, data: typeof data === 'object' ? { message, ...data } : data };
+  return JSON.stringify({ jsonrpc: '2.0', error, id });
 }
 
 function isId(value: unknown): value is Id {
