@@ -14,7 +14,7 @@ import { type Ledger, type RecordedBlock, readRecording, replay, startLedger, tr
 
 const { steps } = readRecording(`version-${RULES_VERSION_MAX}.json.br`);
 
-const RECORD = 'after adding a test, run node test/rules/record.ts version-7';
+const RECORD = `after adding a test, run node test/rules/record.ts version-${RULES_VERSION_MAX}`;
 
 /** Reached by rules.test.ts and supply's refusals.test.ts, in blocks that a recording does not hold. */
 const NOT_RECORDED = ['NOT_NEXT_VERSION', 'TOO_MANY_SHIPPERS'];
