@@ -67,8 +67,8 @@ export interface WriteOptions {
   readonly context?: string | undefined;
   readonly writeQuorum?: Quorum | undefined;
   /**
-   * Names the write. If this account has made one of the key's latest 1,000 versions under that name, that one is
-   * returned, or NAME_TAKEN if it differs.
+   * Names the write. If this account has made a version of the key under that name, that one is returned, or
+   * NAME_TAKEN if it differs. To find out, the write reads the key's whole history.
    */
   readonly once?: string | undefined;
 }

@@ -12,8 +12,6 @@ import { fetchBody, sendVersion, type VersionInfo } from './versions.ts';
 
 /** The rest of a session stays random, so that two attempts in the same millisecond have different dots. */
 const MARK_BYTES = 6;
-/** Without it, each write of a key would take longer than the one before. */
-const SEARCHED_VERSIONS_MAX = 1_000;
 
 const markOf = (name: string): Bytes => sha256(utf8(name)).subarray(0, MARK_BYTES);
 
@@ -28,12 +26,9 @@ export async function findNamed(
 ): Promise<VersionInfo | null> {
   const mark = markOf(name);
   let found: VersionInfo | null = null;
-  let searched = 0;
-  for await (const version of history) {
+  for await (const version of history)
     if (version.author === author && equalBytes(version.signed.header.session.subarray(0, MARK_BYTES), mark))
       found = version;
-    if (++searched > SEARCHED_VERSIONS_MAX) break;
-  }
   return found;
 }
 

@@ -1,5 +1,6 @@
 /** Chooses the node of a collection. An ordinary client would fail over to any node, and show it the values. */
 
+import { parseNodeUrls } from '../../../client/rpc/node-url.ts';
 import { type Rpc, type RpcOptions, rpcClient } from '../../../client/rpc/rpc.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import { asVaultFault, type Signatory } from '../../../client/wallet/signing-key.ts';
@@ -57,8 +58,8 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
 
 /** Returns a function that runs calls on the node that has worked last, or else on the next that keeps the collection. */
 export function replicaNodes(collection: string, signer: Signer, options: RpcOptions): WithNode {
-  const clients = options.urls.map(url =>
-    rpcClient({ ...options, urls: [url], retryTimeoutMs: 0, consistency: 'local' }),
+  const clients = parseNodeUrls(options.urls, options.authToken).map(({ authToken }, at) =>
+    rpcClient({ ...options, urls: [options.urls[at]!], authToken, retryTimeoutMs: 0, consistency: 'local' }),
   );
   let last: { readonly at: number; readonly node: ReplicaNode; readonly since: Millis } | null = null;
   return async use => {
