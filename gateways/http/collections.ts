@@ -77,7 +77,7 @@ const written = {
 const ERRORS = ['NOT_FOUND', 'ACCESS_REFUSED', 'NOT_A_REPLICA', 'TOO_FEW_REPLICAS'];
 const WRITE_NOTE =
   'The idempotency key is kept in the history of the key, not on the ledger. So it holds for this key of this ' +
-  'collection, for its next 1,000 versions, and until it is purged.';
+  'collection, until it is purged.';
 
 type Use<T> = (client: CollectionClient) => Promise<Result<T, Fault>>;
 
