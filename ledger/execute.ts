@@ -158,7 +158,7 @@ export class BlockExecution {
     const { senders, rulesVersion, voted } = parent;
     const use = new DailyUse(parent.tree, time);
     this.#admission = { state: this.#state, senders, dedupWindow, time, rulesVersion, voted, use };
-    const context = { state: this.#state, height: this.#height, rulesVersion, parent };
+    const context = { state: this.#state, height: this.#height, time, rulesVersion, config: this.#config, parent };
     this.#openBlocks = rules.modules.flatMap(module => module.openBlock?.(context) ?? []);
   }
 

@@ -6,6 +6,7 @@ import type { UplinkCapacity } from '../intake/pacer.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { Network } from '../network/network.ts';
 import type { ReadIndex } from '../read-index/read-index.ts';
+import type { Signer } from '../signer/signer.ts';
 import type { Standby } from '../standby/standby.ts';
 
 export interface Agreement {
@@ -29,6 +30,8 @@ export interface Agreement {
    * A description of the fork if other nodes seem to have continued on another chain; null if there is no sign of that.
    */
   forkReason(): string | null;
+  /** null for an observer. */
+  readonly signer: Signer | null;
   /** Why the signer of this validator does not sign; null if it does, or if the key is here. */
   signerFault(): string | null;
   /** See `capacityOfValidators` in validator-capacity.ts. */

@@ -232,6 +232,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     heightOf: networkHeight.heightOf,
     polls: sync.polls,
     forkReason: forkDetector.reason,
+    signer: engine.signer,
     signerFault: () => engine.signer?.fault ?? null,
     capacity: () => capacityOfValidators(chain.head.validators, absent(), inForce.rule, engine.self(), network.peers()),
     transactionsArrived(transactions) {

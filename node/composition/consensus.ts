@@ -82,6 +82,7 @@ export async function createConsensus(context: Context, ledger: Ledger, votesLos
       transactions.recordBlock(final.block.transactions);
       overdueTimer.decided();
       logFailures(final);
+      for (const service of context.services.values()) service.finalised?.(final);
       reportBlock(context, final, times);
     },
     restart,

@@ -1,5 +1,6 @@
 /** The services of modules: what runs beside the ledger, with a database of its own and requests to its peers. */
 import { join } from 'node:path';
+import type { FinalBlock } from '../../ledger/chain.ts';
 import { type Bytes, concatBytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { encode, text } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
@@ -14,6 +15,8 @@ import type { ChainReader, Reporter, StateReader } from './ports.ts';
 export interface Service {
   /** Yields the frames of the answer to a request of the same service on another node. Must not throw. */
   answer(question: Bytes, from: PublicKey): AsyncIterable<Bytes>;
+  /** Is called with each block that has become final. Must be quick. */
+  finalised?(block: FinalBlock): void;
   stop(): Promise<void>;
 }
 
