@@ -117,7 +117,7 @@ export interface ProvableEntry {
   /** The command that writes proofs of it. */
   readonly command?: string;
   /** What was stored at `time`, if the parts of the key and the fields of the value would not tell it. */
-  describe?(value: Bytes | null, time: Millis): Fields;
+  describe?(value: Bytes | null, time: Millis, key: string): Fields;
 }
 
 export const matching =

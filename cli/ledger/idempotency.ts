@@ -38,12 +38,10 @@ export interface IdempotencyKeys {
     rpc: Rpc,
     body: Pick<TransactionBody, 'sender' | 'operations'>,
   ): Promise<Result<readonly Completed[], Fault>>;
-  /** The keys that an account has written, and that have not expired. */
+  /** The keys that an account has written. */
   keysOf(rpc: Rpc, sender: Address): AsyncIterable<IdempotencyKey>;
   /** Those of the accounts that have keys. */
   withKeys(rpc: Rpc, accounts: readonly Address[]): Promise<Address[]>;
-  /** For each key: when the same was done under it, if it has expired since and the node has its history; or null. */
-  findExpired(rpc: Rpc, keys: readonly IdempotencyKey[]): Promise<(string | null)[]>;
   /** The name that an operation writes, as the API shows it; null if it writes none. */
   nameIn(operation: { readonly kind: string; readonly payload: unknown }): string | null;
   /** Pairs the events of a receipt with the names that they were done under. */
@@ -68,7 +66,6 @@ export const NO_IDEMPOTENCY_KEYS: IdempotencyKeys = {
   findCompletedIn: async () => ok([]),
   keysOf: unavailable,
   withKeys: unavailable,
-  findExpired: unavailable,
   nameIn: () => null,
   withNames: events => events.map(event => [event, null]),
 };

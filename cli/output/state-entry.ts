@@ -42,7 +42,7 @@ export function stateEntry(
   for (const family of modules.flatMap(({ provable = [] }) => provable)) {
     const named = partsOf(family, key);
     if (named === null) continue;
-    if (family.describe) return { key, ...family.describe(value, time) };
+    if (family.describe) return { key, ...family.describe(value, time, key) };
     return { key, present: value !== null, ...named, ...(value && valueFields(family, key, value)) };
   }
   const stored = value !== null && isOfInstalledModule(key) ? decode(storedValue, value) : null;

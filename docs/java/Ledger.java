@@ -83,11 +83,11 @@ public class Ledger {
       }
     }
 
-    /** Makes the ledger refuse other transactions of this account with the same name for a year. */
+    /** Makes the ledger refuse other transactions of this account with the same name. */
     byte[] once(String name, byte[] operation) throws Exception {
       Encoder put = new Encoder().text(addressText(address) + "/once/" + name);
       put.bytes(sha256(new Encoder().integer(1).raw(operation)));
-      put.integer(1).integer(31_622_400_000L); // ttlMs
+      put.integer(0); // no ttlMs
       put.integer(1).integer(0); // condition: absent
       return operation("kv.put", put);
     }

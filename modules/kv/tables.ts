@@ -20,7 +20,7 @@ const values = table({
     ],
     revision: ['integer', 'Of its last change.'],
     created_revision: ['integer', 'At which its member took the key: the fencing token of a lock.'],
-    expires: ['time', 'After this it counts as absent.', 'or null'],
+    expires: ['time', 'After this it counts as absent, unless it is an idempotency key.', 'or null'],
     ...PLACE,
   },
   key: ['key'],

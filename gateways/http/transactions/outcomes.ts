@@ -13,7 +13,7 @@ import { type Bytes, concatBytes, fromHex, toHex } from '../../../ledger/types/b
 import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { claimKey, onceKey } from '../../../modules/kv/client/idempotency.ts';
+import { claimKey, onceKey, recordIn, WRITE_AND_DELETION, writerIn } from '../../../modules/kv/client/idempotency.ts';
 import { put } from '../../../modules/kv/rules/put.ts';
 import { fault } from '../../../node/errors.ts';
 import type { Ledger } from '../ledger.ts';
@@ -113,7 +113,7 @@ export class Outcomes {
       const newest = await ledger.read('kv_get', { key }, {});
       if (newest.ok) entry = newest;
     }
-    const recorded = await this.#outcomeIn(entry);
+    const recorded = await this.#outcomeIn(key, entry);
     if (recorded !== null) return { outcome: Promise.resolve(recorded) };
     const refused = sent === undefined ? null : await this.#transaction(sent);
     if (refused?.receipt.succeeded !== false || refused.transaction.sender !== wallet.address) return null;
@@ -151,7 +151,7 @@ export class Outcomes {
   }
 
   async #run(key: string, intent: Intent, onSent: (id: string) => void): Promise<Outcome> {
-    const earlier = await this.#outcomeIn(await this.#local.call('kv_get', { key }));
+    const earlier = await this.#outcomeIn(key, await this.#local.call('kv_get', { key }));
     if (earlier !== null) return earlier;
     const { hash } = intent;
     const receipt = await this.#send([claimKey(key, hash), ...(await intent.operations())], onSent);
@@ -167,7 +167,7 @@ export class Outcomes {
       : await this.#send([seal]).catch(error => {
           throw isOverBudget(error) ? refusedForNow(refused) : error;
         });
-    const recorded = await this.#outcomeIn(await this.#local.call('kv_get', { key }, { minHeight: last.height }));
+    const recorded = await this.#outcomeIn(key, await this.#local.call('kv_get', { key }, { minHeight: last.height }));
     if (recorded !== null) return recorded;
     const message = `the ledger has refused the transaction with ${refused.code}, and its record with ${last.code}`;
     throw refusal(fault('BUSY', message, { hint: 'check that the account of the gateway may send transactions' }));
@@ -185,14 +185,15 @@ export class Outcomes {
     return finalOf(valueIfAny(await this.#local.call('tx_get', { id })));
   }
 
-  async #outcomeIn(answer: Result<KeyValue, Fault>): Promise<Outcome | null> {
-    if (!answer.ok && answer.error.code === 'NOT_FOUND') return null;
-    const { key, value: text } = unwrap(answer);
+  async #outcomeIn(key: string, answer: Result<KeyValue, Fault>): Promise<Outcome | null> {
+    const text = unwrap(recordIn(answer));
+    if (text === null) return null;
     const value = decodeResponseBase64(text);
     const isSeal = value.length === 2 * HASH_LENGTH;
-    const history = isSeal ? null : valueIfAny(await this.#local.call('kv_getHistory', { key, limit: 1 }));
-    const id = isSeal ? toHex(value.subarray(HASH_LENGTH)) : history?.items[0]?.transaction;
-    const found = id === undefined ? null : await this.#transaction(id);
+    const asked = { key, limit: WRITE_AND_DELETION };
+    const history = isSeal ? null : valueIfAny(await this.#local.call('kv_getHistory', asked));
+    const id = isSeal ? toHex(value.subarray(HASH_LENGTH)) : writerIn(history?.items ?? []);
+    const found = id === null ? null : await this.#transaction(id);
     return {
       hash: value.subarray(0, HASH_LENGTH),
       succeeded: found?.receipt.succeeded ?? !isSeal,

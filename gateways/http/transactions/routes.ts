@@ -129,7 +129,7 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
       tag: 'transactions',
       summary: 'Signs operations as one transaction, and waits for its outcome.',
       notes: [
-        'For a year, the same key and operations give the same outcome, on every gateway with this wallet. After a ' +
+        'The same key and operations give the same outcome, on every gateway with this wallet. After a ' +
           '202, a lost connection, or an error whose `final` is false, send the same request again.',
         REFUSED_NOTE,
       ],

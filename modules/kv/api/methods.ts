@@ -1,12 +1,13 @@
 import * as v from 'valibot';
 import { assert } from '../../../ledger/types/assert.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
-import { err, ok } from '../../../ledger/types/errors.ts';
+import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import {
   addressText,
   base64Text,
+  type CallContext,
   consistencyParam,
   countNumber,
   extended,
@@ -44,7 +45,17 @@ import {
   type ValueOf,
 } from '../../../node/module.ts';
 import { changesOf } from '../rules/changes.ts';
-import { isLive, KEY_FORM, KEY_PATTERN, type KeyValue, keyValues } from '../rules/key-value.ts';
+import { isIdempotencyEntry, parseIdempotencyKey } from '../rules/idempotency.ts';
+import {
+  expiryOf,
+  isLive,
+  KEY_FORM,
+  KEY_PATTERN,
+  type KeyValue,
+  keyValues,
+  TTL_MS_MAX,
+  valueAt,
+} from '../rules/key-value.ts';
 import { put } from '../rules/put.ts';
 
 const keyName = showing('org0/price', text(KEY_FORM, KEY_PATTERN));
@@ -66,17 +77,18 @@ const keyValueObject = named(
   }),
 );
 
-const presentKeyValue = (
-  key: string,
-  { value, member, created, changed, until }: KeyValue,
-): ValueOf<typeof keyValueObject> => ({
-  key,
-  value: toBase64(value),
-  member,
-  createRevision: created,
-  revision: changed,
-  until: until === null ? null : formatTimestamp(until),
-});
+function presentKeyValue(key: string, entry: KeyValue): ValueOf<typeof keyValueObject> {
+  const { value, member, created, changed } = entry;
+  const until = expiryOf(key, entry);
+  return {
+    key,
+    value: toBase64(value),
+    member,
+    createRevision: created,
+    revision: changed,
+    until: until === null ? null : formatTimestamp(until),
+  };
+}
 
 export const changeObject = named(
   'KeyChange',
@@ -131,23 +143,46 @@ const HINT = 'check the spelling with kv_list, or see its history with kv_getHis
 export function kvMethods({ state, chain }: ModulePorts): Method[] {
   /** Only the time of a block is the same on all nodes. */
   const presentTime = (consistency?: string): number => chain.status()[consistency === 'linearizable' ? 'time' : 'now'];
+
+  /** Returns the value of an idempotency key that earlier rules have let expire and be deleted; null if there is none. */
+  async function expiredValueOf(key: string, context: CallContext): Promise<Result<string | null, Fault>> {
+    const oldest = parseIdempotencyKey(key) === null ? null : chain.history && chain.header(chain.history.from);
+    // Such keys were written for a year, so a shorter history is not searched for each new key.
+    if (!oldest || oldest.header.time + TTL_MS_MAX >= presentTime()) return ok(null);
+    const page = await historyPage(chain, kvHistoryId(key), { limit: 2 }, context, each =>
+      presentLastChange(each, key),
+    );
+    if (!page.ok) return page;
+    const [deleted, written] = page.value.items;
+    if (deleted?.value !== null || !written?.until || written.until >= deleted.time) return ok(null);
+    return ok(isIdempotencyEntry(key, Buffer.from(written.value!, 'base64')) ? written.value : null);
+  }
+
   return [
     method({
       name: 'kv_get',
       summary: 'Returns the value of a key, now or at a recent height.',
       notes: [
         '`NOT_FOUND` means that the key had no value after the block `data.height`, or that the value has expired.',
+        'An idempotency key never expires. If one was deleted as expired before version 8 of the rules, and the node ' +
+          'has that history, `data.expiredValue` is its value.',
       ],
       params: { key: keyName, height: recentHeight, consistency: consistencyParam },
       result: extended(keyValueObject, { height: heightNumber }),
       errors: ['NOT_FOUND', 'NOT_FINAL_YET', 'PRUNED'],
-      handler: ({ key, height: wanted, consistency }, context) =>
-        readVersion(state, wanted, context, (version, height) => {
-          const found = keyValues.get(version, key);
-          return isLive(found, wanted === undefined ? presentTime(consistency) : chain.header(height)!.header.time)
-            ? ok({ ...presentKeyValue(key, found), height })
-            : err(fault('NOT_FOUND', `the key ${key} has no value`, { hint: HINT, data: { height } }));
-        }),
+      async handler({ key, height: wanted, consistency }, context) {
+        const read = await readVersion(state, wanted, context, (version, height) => {
+          const time = wanted === undefined ? presentTime(consistency) : chain.header(height)!.header.time;
+          return ok({ found: valueAt(version, key, time), height });
+        });
+        if (!read.ok) return read;
+        const { found, height } = read.value;
+        if (found !== null) return ok({ ...presentKeyValue(key, found), height });
+        const expired = wanted === undefined ? await expiredValueOf(key, context) : ok(null);
+        if (!expired.ok) return expired;
+        const data = { height, ...(expired.value !== null && { expiredValue: expired.value }) };
+        return err(fault('NOT_FOUND', `the key ${key} has no value`, { hint: HINT, data }));
+      },
     }),
     method({
       name: 'kv_list',
@@ -187,8 +222,9 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
             const key = path.slice(PREFIX.length);
             const listed = keyValues.get({ get: () => bytes }, key);
             // But a lease that was renewed in time must never appear to have expired.
-            const found = isLive(listed, calledAt) && !isLive(listed, now) ? keyValues.get(newest, key) : listed;
-            return found !== null && isLive(found, now) !== expired ? presentKeyValue(key, found) : null;
+            const found =
+              isLive(key, listed, calledAt) && !isLive(key, listed, now) ? keyValues.get(newest, key) : listed;
+            return found !== null && isLive(key, found, now) !== expired ? presentKeyValue(key, found) : null;
           };
           return ok(await presentPage(entries, PREFIX + prefix, page, context, present));
         });

@@ -1,7 +1,7 @@
 /** Searches the idempotency keys that accounts have used. */
 import { eachPage } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
-import { decodeResponseBase64, toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { IdempotencyKey } from '../client/idempotency.ts';
@@ -20,24 +20,5 @@ export async function withKeys(rpc: Rpc, accounts: readonly Address[]): Promise<
     'kv_list',
     accounts.map(account => ({ prefix: idempotencyKey(account, ''), limit: 1 })),
   );
-  return accounts.filter((_, i) => {
-    const { items, next } = unwrap(pages[i]!);
-    // A page of expired keys is empty.
-    return items.length > 0 || next !== null;
-  });
-}
-
-export async function findExpired(rpc: Rpc, keys: readonly IdempotencyKey[]): Promise<(string | null)[]> {
-  const { now } = unwrap(await rpc.call('chain_getStatus', {}));
-  // The last change may be the deletion by `kv prune`.
-  const histories = await rpc.callMany(
-    'kv_getHistory',
-    keys.map(({ key }) => ({ key, limit: 2 })),
-  );
-  return histories.map((history, i) => {
-    if (!history.ok && history.error.code === 'HISTORY_NOT_KEPT') return null;
-    const written = unwrap(history).items.find(({ value }) => value !== null);
-    const isExpired = written?.until != null && written.until <= now;
-    return isExpired && written.value === toBase64(keys[i]!.value) ? written.time : null;
-  });
+  return accounts.filter((_, i) => unwrap(pages[i]!).items.length > 0);
 }

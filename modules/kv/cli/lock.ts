@@ -27,7 +27,7 @@ import { killWithParent } from '../../../client/watchdog.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { once, onceKey } from '../client/idempotency.ts';
+import { once, onceKey, recordIn } from '../client/idempotency.ts';
 import { acquireLock, LOCK_TTL_MS_MIN, type Lock } from '../client/lock.ts';
 import { check } from '../rules/check.ts';
 import { ABSENT } from '../rules/key-value.ts';
@@ -90,8 +90,12 @@ export function registerKvLock(kv: Command): void {
       );
       output.note(`acquired the lock ${key}, revision ${lock.fencingToken}`);
       const record = (operation: Operation) => recordWith(lock, synced, holder, operation);
+      // Before version 8 of the rules, the check passes once a key of an earlier release has expired.
+      const isDone = async (key: string): Promise<boolean> =>
+        unwrap(recordIn(await rpc.call('kv_get', { key }))) !== null ||
+        !(await record(operationOf(check, { key, condition: ABSENT })));
       try {
-        if (doneKey !== null && !(await record(operationOf(check, { key: doneKey, condition: ABSENT })))) {
+        if (doneKey !== null && (await isDone(doneKey))) {
           output.note(`already done: see quorate kv get ${doneKey}`);
           return;
         }

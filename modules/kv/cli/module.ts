@@ -8,9 +8,9 @@ import { withIdempotencyNames } from '../client/event-names.ts';
 import { findCompleted, findCompletedIn, idempotencyKeysIn, once, onceKey, onceValue } from '../client/idempotency.ts';
 import { decodeName } from '../client/idempotency-name.ts';
 import { parseIdempotencyKey } from '../rules/idempotency.ts';
-import { isKey, isLive, keyValues } from '../rules/key-value.ts';
+import { expiryOf, isKey, isLive, keyValues } from '../rules/key-value.ts';
 import { put } from '../rules/put.ts';
-import { findExpired, keysOf, withKeys } from './earlier-names.ts';
+import { keysOf, withKeys } from './earlier-names.ts';
 import { parseOnceName } from './values.ts';
 
 export const kvCli: ModuleCli = {
@@ -21,6 +21,7 @@ export const kvCli: ModuleCli = {
     CONDITION_FAILED: 'it has changed meanwhile: see quorate kv get, and decide again',
     KEY_RESERVED:
       'choose a key that begins with the id of your own member, with the address of the wallet, or with neither',
+    CANNOT_EXPIRE: 'choose a key without /once/, or give no time to live',
     KEY_HELD: 'only that member or an administrator can change it: see quorate kv get',
   },
   reasons: {
@@ -45,7 +46,6 @@ export const kvCli: ModuleCli = {
     findCompletedIn,
     keysOf,
     withKeys,
-    findExpired,
     nameIn({ kind, payload }) {
       const name = kind === put.kind ? parseIdempotencyKey((payload as { readonly key: string }).key) : null;
       return name && decodeName(name);
@@ -56,10 +56,12 @@ export const kvCli: ModuleCli = {
 };
 
 /** Leaves out the name. Only the complete state key is shown, as a member can choose a name like another entry's. */
-function describe(stored: Bytes | null, time: Millis): Fields {
+function describe(stored: Bytes | null, time: Millis, path: string): Fields {
+  const key = path.slice(keyValues.path('').length);
   const found = stored && keyValues.get({ get: () => stored }, '');
-  if (!isLive(found, time)) return { present: false };
-  const { until, created, changed, value, member } = found;
+  if (!isLive(key, found, time)) return { present: false };
+  const { created, changed, value, member } = found;
+  const until = expiryOf(key, found);
   const text = decodePrintable(value);
   return {
     present: true,

@@ -1,5 +1,6 @@
 /** Makes sure that operations take effect at most once, however often they are signed and submitted. */
 import { sha256 } from '#crypto';
+import type { KeyChange, KeyValue } from '../../../client/api.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { operationOf, payloadsOf } from '../../../client/transactions/transaction.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';
@@ -7,8 +8,8 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { encode, list } from '../../../ledger/types/codec.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import { OPERATIONS_MAX, type Operation, operation, type TransactionBody } from '../../../ledger/types/transaction.ts';
-import { idempotencyKey, parseIdempotencyKey } from '../rules/idempotency.ts';
-import { ABSENT, isKey, KEY_BYTES_MAX, KEY_FORM, TTL_MS_MAX } from '../rules/key-value.ts';
+import { idempotencyKey, isIdempotencyEntry, parseIdempotencyKey } from '../rules/idempotency.ts';
+import { ABSENT, isKey, KEY_BYTES_MAX, KEY_FORM } from '../rules/key-value.ts';
 import { put } from '../rules/put.ts';
 import { decodeName, encodeName, NAME_LENGTH_MAX } from './idempotency-name.ts';
 
@@ -38,7 +39,7 @@ export function onceKey(under: string, name: string): string {
 
 /**
  * Returns an operation that makes a transaction idempotent. Put it in front of `operations`: together they take effect
- * at most once within a year under this `name`, however often they are signed and submitted. The ledger refuses later
+ * at most once under this `name`, however often they are signed and submitted. The ledger refuses later
  * attempts with CONDITION_FAILED at this operation. Throws a {@link FaultError} with the code BAD_VALUE if the name is
  * invalid, or if the transaction is full.
  *
@@ -61,9 +62,9 @@ export function once(under: string, name: string, operations: readonly Operation
   return claimKey(key, onceValue(operations));
 }
 
-/** Writes an idempotency key for a year, unless it exists. */
+/** Writes an idempotency key, unless it exists. */
 export const claimKey = (key: string, value: Bytes): Operation =>
-  operationOf(put, { key, value, ttlMs: TTL_MS_MAX, condition: ABSENT });
+  operationOf(put, { key, value, ttlMs: null, condition: ABSENT });
 
 /** The idempotency key of a transaction: the name it was made of, and the value that marks the operations as done. */
 export interface IdempotencyKey {
@@ -74,12 +75,25 @@ export interface IdempotencyKey {
 
 /** The idempotency keys that {@link once} put into `operations`. */
 export const idempotencyKeysIn = (operations: readonly Operation[]): IdempotencyKey[] =>
-  payloadsOf(put, operations).flatMap(({ key, value, ttlMs, condition }) => {
-    const name = parseIdempotencyKey(key);
-    return name !== null && ttlMs === TTL_MS_MAX && condition?.type === 'absent'
-      ? [{ name: decodeName(name), key, value }]
-      : [];
-  });
+  payloadsOf(put, operations).flatMap(({ key, value, condition }) =>
+    condition?.type === 'absent' && isIdempotencyEntry(key, value)
+      ? [{ name: decodeName(parseIdempotencyKey(key)!), key, value }]
+      : [],
+  );
+
+/** Returns what an idempotency key records, in base64, from an answer of `kv_get`; null if nothing was done under it. */
+export function recordIn(answer: Result<KeyValue, Fault>): Result<string | null, Fault> {
+  if (answer.ok) return ok(answer.value.value);
+  if (answer.error.code !== 'NOT_FOUND') return answer;
+  const { expiredValue } = answer.error.data ?? {};
+  return ok(typeof expiredValue === 'string' ? expiredValue : null);
+}
+
+/** For `kv_getHistory`: the write of an idempotency key is its last change, unless it was deleted after its expiry. */
+export const WRITE_AND_DELETION = 2;
+
+export const writerIn = (changes: readonly KeyChange[]): string | null =>
+  changes.find(({ value }) => value !== null)?.transaction ?? null;
 
 /** `transaction` completed the operation; null if the node no longer knows which one did, or is too busy. */
 export interface CompletedOnce extends IdempotencyKey {
@@ -98,17 +112,19 @@ export async function findCompleted(
     'kv_get',
     wanted.map(({ key }) => ({ key })),
   );
-  const keys = wanted.flatMap(({ key }, i) => (entries[i]!.ok ? [key] : []));
+  const records = entries.map(recordIn);
+  const keys = wanted.flatMap(({ key }, i) => (records[i]!.ok && records[i]!.value !== null ? [key] : []));
   const changes = await rpc.callMany(
     'kv_getHistory',
-    keys.map(key => ({ key, limit: 1 })),
+    keys.map(key => ({ key, limit: WRITE_AND_DELETION })),
   );
-  const ids = new Map(keys.map((key, i) => [key, changes[i]!.ok ? changes[i]!.value.items[0]?.transaction : null]));
+  const ids = new Map(keys.map((key, i) => [key, changes[i]!.ok ? writerIn(changes[i]!.value.items) : null]));
   return wanted.map((asked, i) => {
-    const entry = entries[i]!;
-    if (!entry.ok) return entry.error.code === 'NOT_FOUND' ? ok(null) : entry;
+    const record = records[i]!;
+    if (!record.ok) return record;
+    if (record.value === null) return ok(null);
     const completed = { ...asked, transaction: ids.get(asked.key) ?? null };
-    return entry.value.value === toBase64(asked.value) ? ok(completed) : err(nameTaken(completed));
+    return record.value === toBase64(asked.value) ? ok(completed) : err(nameTaken(completed));
   });
 }
 

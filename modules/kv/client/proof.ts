@@ -1,7 +1,7 @@
 import { type StateDemand, verifyState } from '../../../client/proofs/state-proof.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { type KeyValue, keyValues, valueAt } from '../rules/key-value.ts';
+import { expiryOf, type KeyValue, keyValues, valueAt } from '../rules/key-value.ts';
 
 /**
  * Verifies a `bundle` of `state_getProof` for `kv/value/<key>`. `current` is what the key had at the `time` of the
@@ -14,5 +14,6 @@ export function verifyValue(
   const proved = verifyState(bundle, keyValues.path(key), demand);
   if (!proved.ok) return proved;
   const { verified, state } = proved.value;
-  return ok({ ...verified, current: valueAt(state, key, verified.time) });
+  const found = valueAt(state, key, verified.time);
+  return ok({ ...verified, current: found && { ...found, until: expiryOf(key, found) } });
 }

@@ -13,9 +13,9 @@ import { findCompletedIn, once } from './idempotency.ts';
 
 export interface SendOptions extends TransactionOptions {
   /**
-   * What the operations are for, such as `invoice-4711`. Under the same name they take effect at most once within a
-   * year, however often this is called: a later call returns the receipt of the transaction that did it. The name has
-   * up to 130 visible characters.
+   * What the operations are for, such as `invoice-4711`. Under the same name they take effect at most once, however
+   * often this is called: a later call returns the receipt of the transaction that did it. The name has up to
+   * 130 visible characters.
    */
   readonly once?: string;
 }

@@ -1,8 +1,10 @@
+import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
+import { EMPTY } from '../../../ledger/types/bytes.ts';
 /** Describes operations on keys. Writing a value that expires, on condition that the key has none, takes a lock. */
 
 import { described, exactDuration, type Html, html, type OperationDescriptions } from '../../../explorer/module.ts';
 import { decodeName } from '../client/idempotency-name.ts';
-import { parseIdempotencyKey } from '../rules/idempotency.ts';
+import { isIdempotencyEntry, parseIdempotencyKey } from '../rules/idempotency.ts';
 import { type Condition, TTL_MS_MAX } from '../rules/key-value.ts';
 import { keyLink } from './links.ts';
 import { valueText } from './value.ts';
@@ -20,9 +22,9 @@ interface Put {
  */
 const isIdempotencyKey = (put: Put): boolean =>
   put.condition?.type === 'absent' &&
-  put.ttlMs === TTL_MS_MAX &&
+  (put.ttlMs === null || put.ttlMs === TTL_MS_MAX) &&
   typeof put.key === 'string' &&
-  parseIdempotencyKey(put.key) !== null;
+  isIdempotencyEntry(put.key, fromBase64(put.value) ?? EMPTY);
 
 function putWords(put: Put): Html {
   const { key, ttlMs, condition } = put;

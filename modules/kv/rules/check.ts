@@ -10,5 +10,6 @@ export const check = operation({
   schema: struct({ key, condition }),
   refusals: ['CONDITION_FAILED'],
   subject: ({ key }) => key,
-  apply: ({ state, time }, { key, condition }) => conditionRefusal(valueAt(state, key, time), condition) ?? done,
+  apply: ({ state, time, rulesVersion }, { key, condition }) =>
+    conditionRefusal(valueAt(state, key, time, rulesVersion), condition) ?? done,
 });

@@ -9,10 +9,10 @@ export const remove = operation({
   subject: ({ key }) => key,
   overwrites: ({ key }) => `key ${key}`,
   apply(context, { key, condition }) {
-    const { state, time, emit } = context;
+    const { state, time, rulesVersion, emit } = context;
     const entry = keyValues.get(state, key);
     if (entry === null) return refuse('UNKNOWN_KEY', key);
-    const live = isLive(entry, time) ? entry : null;
+    const live = isLive(key, entry, time, rulesVersion) ? entry : null;
     const refusal = conditionRefusal(live, condition) ?? (live && authorityRefusal(context, key, live));
     if (refusal !== null) return refusal;
     keyValues.set(state, null, key);

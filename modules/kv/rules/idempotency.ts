@@ -2,7 +2,7 @@
  * Idempotency keys. A transaction that must take effect only once also creates the key for its idempotency name, on the
  * condition that the key does not exist yet. The name also tells what a payment is for.
  */
-import type { LedgerEvent } from '../../../ledger/module/contract.ts';
+import { type Bytes, HASH_LENGTH, isAddress, type LedgerEvent } from '../../../ledger/module/contract.ts';
 
 const FOLDER = '/once/';
 
@@ -18,6 +18,14 @@ export function parseIdempotencyKey(key: string): string | null {
   const at = key.indexOf(FOLDER);
   return at < 0 ? null : key.slice(at + FOLDER.length);
 }
+
+/** Whether the key is below `<address>/once/`. */
+export const isAccountsIdempotencyKey = (key: string): boolean =>
+  parseIdempotencyKey(key) !== null && isAddress(key.slice(0, key.indexOf(FOLDER)));
+
+/** Whether an entry records that something was done. Below a lock, only its digest tells it from an ordinary value. */
+export const isIdempotencyEntry = (key: string, value: Bytes): boolean =>
+  isAccountsIdempotencyKey(key) || (parseIdempotencyKey(key) !== null && value.length === HASH_LENGTH);
 
 /**
  * Returns the idempotency name if the event reports that an idempotency key was written, or null. The name applies to

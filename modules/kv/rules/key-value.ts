@@ -25,7 +25,8 @@ import {
   uninternedText,
   union,
 } from '../../../ledger/module/contract.ts';
-import { idempotencyKey } from './idempotency.ts';
+import { IDEMPOTENCY_KEYS_KEPT, RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
+import { idempotencyKey, isIdempotencyEntry } from './idempotency.ts';
 
 export const KEY_BYTES_MAX = 200;
 /** Every node stores every value. Store the hash of longer data instead. */
@@ -82,13 +83,28 @@ export const ABSENT: Condition = { type: 'absent' };
 const atRevision = struct<{ revision: Revision }>({ revision: uint() });
 export const condition = union({ absent: [0, struct({})], created: [1, atRevision], changed: [2, atRevision] });
 
-export const isLive = (current: KeyValue | null, time: Millis): current is KeyValue =>
-  current !== null && (current.until === null || current.until >= time);
+/**
+ * When a value expires; null if it does not. An idempotency key outlasts the time with which earlier rules have stored
+ * it. Readers give no `rulesVersion`, so that they find such a key in a network that still runs those rules, too.
+ */
+export const expiryOf = (
+  keyName: string,
+  { value, until }: Pick<KeyValue, 'value' | 'until'>,
+  rulesVersion: number = RULES_VERSION_MAX,
+): Millis | null =>
+  until === null || (rulesVersion >= IDEMPOTENCY_KEYS_KEPT && isIdempotencyEntry(keyName, value)) ? null : until;
+
+export const isLive = (
+  keyName: string,
+  current: KeyValue | null,
+  time: Millis,
+  rulesVersion?: number,
+): current is KeyValue => current !== null && (expiryOf(keyName, current, rulesVersion) ?? time) >= time;
 
 /** Returns the value of a key at `time`, or null. */
-export function valueAt(state: StateReader, keyName: string, time: Millis): KeyValue | null {
+export function valueAt(state: StateReader, keyName: string, time: Millis, rulesVersion?: number): KeyValue | null {
   const current = keyValues.get(state, keyName);
-  return isLive(current, time) ? current : null;
+  return isLive(keyName, current, time, rulesVersion) ? current : null;
 }
 
 /**

@@ -30,6 +30,10 @@ export const kv = ledgerModule({
       text: 'the key begins with the id of another member, or the address of another account, and is for that alone',
       concerns: 'the member or account that owns the key',
     },
+    CANNOT_EXPIRE: {
+      text: 'a value of 32 bytes under a key that contains /once/ is an idempotency key, which never expires',
+      concerns: 'the key in the payload',
+    },
     KEY_HELD: { text: 'the key belongs to another member', concerns: 'the member or account that owns the key' },
   },
 });

@@ -5,17 +5,20 @@ import {
   type Millis,
   operation,
   option,
+  refuse,
   struct,
 } from '../../../ledger/module/contract.ts';
-import { idempotencyKey } from './idempotency.ts';
+import { idempotencyKey, isAccountsIdempotencyKey, isIdempotencyEntry } from './idempotency.ts';
 import {
   authorityRefusal,
   type Condition,
   condition,
   conditionRefusal,
+  expiryOf,
   key,
   keyValues,
   nextRevision,
+  TTL_MS_MAX,
   ttl,
   value,
   valueAt,
@@ -33,21 +36,24 @@ export interface Put {
 export const put = operation({
   kind: 'kv.put',
   schema: struct<Put>({ key, value, ttlMs: option(ttl), condition: option(condition) }),
-  refusals: ['CONDITION_FAILED', 'KEY_RESERVED', 'KEY_HELD'],
+  refusals: ['CONDITION_FAILED', 'KEY_RESERVED', 'KEY_HELD', 'CANNOT_EXPIRE'],
   subject: ({ key }) => key,
   overwrites: ({ key }) => `key ${key}`,
-  expires: ({ ttlMs }) => ttlMs !== null,
+  expires: ({ key, value, ttlMs }) => ttlMs !== null && !isIdempotencyEntry(key, value),
   isIdempotencyKey: ({ key, value }, sender) =>
     key.startsWith(idempotencyKey(sender, '')) && value.length <= HASH_LENGTH,
   apply(context, { key, value, ttlMs, condition }) {
-    const { state, sender, time, emit } = context;
-    const current = valueAt(state, key, time);
+    const { state, sender, time, rulesVersion, emit } = context;
+    const current = valueAt(state, key, time, rulesVersion);
     const refusal = conditionRefusal(current, condition) ?? authorityRefusal(context, key, current);
     if (refusal !== null) return refusal;
+    const until = expiryOf(key, { value, until: ttlMs === null ? null : time + ttlMs }, rulesVersion);
+    // A lease that only looks like an idempotency key would be held for ever. Earlier clients give the longest time.
+    if (until === null && ttlMs !== null && ttlMs < TTL_MS_MAX && !isAccountsIdempotencyKey(key))
+      return refuse('CANNOT_EXPIRE', key);
     const changed = nextRevision(state);
     // If an administrator overwrites another member's value, `created` changes, so that member loses its lock.
     const created = current?.member === sender.member ? current.created : changed;
-    const until = ttlMs === null ? null : time + ttlMs;
     keyValues.set(state, { value, member: sender.member, created, changed, until }, key);
     const ends = until === null ? '' : String(until);
     emit('kv.changed', { key, revision: String(changed), created: String(created), until: ends });

@@ -97,9 +97,6 @@ export async function findRepeated<R extends Row>(
   if (isAnyway) return verdicts;
 
   const open = due.filter(row => !verdicts.has(row));
-  for (const [i, time] of (await idempotency.findExpired(rpc, open.map(keyOf))).entries())
-    if (time !== null)
-      suspect(open[i]!, 'NAME_EXPIRED', `this was paid at ${time}, over a year ago`, 'delete the line');
   for (const colleague of await payingColleagues(context, sender)) {
     const keys = open.map(row => ({ ...keyOf(row), key: idempotency.keyOf(colleague, row.name) }));
     for (const [i, found] of (await idempotency.findCompleted(rpc, keys)).entries())

@@ -58,7 +58,7 @@ async function startProxy(onPage: (page: { items: unknown[]; next: string | null
 
 it('deletes the expired keys of any account, but neither live keys nor tickets', async () => {
   const url = network.urls[0]!;
-  const prefix = `${wallet.address}/once/`;
+  const prefix = `${wallet.address}/leases/`;
   const tickets = [newTicket('job', 1), newTicket('org0/job', 1)];
   // The first page has no expired key.
   const live = numbered(`${prefix}a`, 520);

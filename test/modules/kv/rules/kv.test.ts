@@ -5,7 +5,7 @@ import { fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { check } from '../../../../modules/kv/rules/check.ts';
 import { remove } from '../../../../modules/kv/rules/delete.ts';
-import { ABSENT, type Condition, isKey, valueAt } from '../../../../modules/kv/rules/key-value.ts';
+import { ABSENT, type Condition, isKey, TTL_MS_MAX, valueAt } from '../../../../modules/kv/rules/key-value.ts';
 import { put } from '../../../../modules/kv/rules/put.ts';
 import {
   alice,
@@ -228,6 +228,43 @@ describe('operations on keys', () => {
   ])('accept %j as a key: %s', (text, expected) => {
     expect(isKey(text)).toBe(expected);
   });
+});
+
+describe.each([
+  ['an account', `${clerk.address}/once/rent`],
+  ['a lock', 'org2/nightly/once/monday'],
+])('an idempotency key below %s', (_, key) => {
+  const claim = (ttlMs: number | null) => op(put, { key, value: new Uint8Array(32), ttlMs, condition: ABSENT });
+
+  /** The verdict on an operation more than a year after the key was written. */
+  function later(rulesVersion: number, ttlMs: number | null, sender: TestAccount, operation: Operation): string {
+    const net = createTestLedger(undefined, rulesVersion);
+    const { state } = runTransactions(net, transaction(clerk, [claim(ttlMs)]));
+    const time = GENESIS_TIME + TTL_MS_MAX + 1_000;
+    const repeated = transaction(sender, [operation], { validUntil: time });
+    return verdict(applyTransactions(net.rules, state, [repeated], time).receipts[0]!);
+  }
+
+  it.each([
+    [7, TTL_MS_MAX, 'ok'],
+    [7, null, 'CONDITION_FAILED'],
+    [8, TTL_MS_MAX, 'CONDITION_FAILED'],
+  ])('is claimed again or pruned under rules %d, with the time to live %s: %s', (version, ttlMs, expected) => {
+    expect(later(version, ttlMs, clerk, claim(null))).toBe(expected);
+    expect(later(version, ttlMs, bob, removing(key, ABSENT))).toBe(expected);
+  });
+
+  it('counts under rules 8 although earlier rules have stored an expiry', () => {
+    const { state } = runTransactions(createTestLedger(undefined, 7), transaction(clerk, [claim(1)]));
+    const found = [7, 8].map(version => valueAt(state.tree, key, GENESIS_TIME + 1_000, version) !== null);
+    expect(found).toEqual([false, true]);
+  });
+});
+
+it('refuses a lease that looks like an idempotency key, and lets any other expire', () => {
+  const lease = (text: string) => transaction(clerk, [putting('org2/once/job', text, ABSENT, 1)]);
+  expect(runTransactions(createTestLedger(), lease('x'.repeat(32))).verdict).toBe('CANNOT_EXPIRE');
+  expect(runTransactions(createTestLedger(), lease('x'), lease('x')).verdict).toBe('ok');
 });
 
 /** An entry of the reference implementation. */
