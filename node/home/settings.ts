@@ -238,7 +238,10 @@ function signer(summary: string): Setting<SignerSetting | null> {
 
 const isMultiaddr = (text: string): boolean => /^(\/[A-Za-z0-9.:_%-]+)+$/.test(text);
 const isHostName = (text: string): boolean => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(text);
-const isOrigin = (text: string): boolean => text === '*' || /^https?:\/\/[a-z0-9.[\]:-]+$/.test(text);
+/** Extensions and apps have schemes of their own. Safari writes the id of an extension in capitals. */
+const isOrigin = (text: string): boolean =>
+  text === '*' ||
+  (/^https?:/.test(text) ? /^https?:\/\/[a-z0-9.[\]:-]+$/ : /^[a-z][a-z0-9+.-]*:\/\/[\w.:-]+$/).test(text);
 
 /** Whoever can change keys on their way can sign tokens, so plain HTTP is only for this machine. */
 function isKeySource(text: string): boolean {
@@ -293,9 +296,9 @@ export const settings = {
       'host names under which clients call and Prometheus scrapes, besides localhost and plain addresses',
     ),
     origins: texts(
-      'origins such as https://explorer.example, or *',
+      'origins such as https://explorer.example or chrome-extension://ID, or *',
       isOrigin,
-      'web pages that may call, besides this node’s own',
+      'web pages and extensions of browsers that may call, besides this node’s own',
     ),
     proxies: texts(
       'addresses or subnets such as 127.0.0.1, 10.0.5.0/28 or 2001:db8::/64',

@@ -28,6 +28,9 @@ function isHostAllowed(name: string, hosts: readonly string[]): boolean {
   return isIP(name) !== 0 || name === 'localhost' || name.endsWith('.localhost') || hosts.includes(name);
 }
 
+/** The refusal names an origin of this form: that of an extension is hard to find out in any other way. */
+const ORIGIN_FORM = /^[a-z][a-z0-9+.-]{0,40}:\/\/[\w.:[\]-]{1,260}$/;
+
 /** Returns a fault if the request must be refused; null if it is allowed. */
 export function checkOrigin(
   headers: { readonly host?: string | undefined; readonly origin?: string | undefined },
@@ -39,5 +42,7 @@ export function checkOrigin(
     return fault('HOST_REFUSED', 'this node is not served under that host name');
   if (origin === undefined || origins.includes('*') || origins.includes(origin)) return null;
   const isOwn = origin === `http://${host}` || origin === `https://${host}`;
-  return isOwn ? null : fault('ORIGIN_REFUSED', 'pages of that origin may not call this node');
+  return isOwn
+    ? null
+    : fault('ORIGIN_REFUSED', `${ORIGIN_FORM.test(origin) ? origin : 'that origin'} may not call this node`);
 }

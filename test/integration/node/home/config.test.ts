@@ -120,6 +120,15 @@ describe('parseConfig accepts', () => {
     expect(config.storage.directory).toBe('data');
   });
 
+  test.each([
+    'chrome-extension://nkbihfbeogaeaoehlefnkodbefgpgknn',
+    'moz-extension://2b1c5e0a-7d34-4c1e-9f55-0a6b1d9e8c77',
+    'safari-web-extension://2B1C5E0A-7D34-4C1E-9F55-0A6B1D9E8C77',
+    'capacitor://localhost',
+  ])('the origin %s', origin => {
+    expect(parseConfig('', { QUORATE_RPC_ORIGINS: origin })).toMatchObject({ value: { rpc: { origins: [origin] } } });
+  });
+
   test('keys in the file', () => {
     const path = join(directory, 'config.toml');
     writeFileSync(path, '[rpc]\nlisten = "[::1]:0"\nhosts = ["node0"]\n\n[metrics]\nenabled = false\n');
