@@ -51,7 +51,7 @@ export function contextOf(command: Command): Context {
   const { output, modules, rpc, home, linearizable, allowStale, ...credentials } =
     command.optsWithGlobals<GlobalOptions>();
   const { authToken } = credentials;
-  const urls = authToken ? rpc.map(url => withToken(url, checkedToken(authToken))) : rpc;
+  const urls = authToken ? withToken(rpc, checkedToken(authToken)) : rpc;
   return {
     home: resolve(home),
     ...nodesAt(urls, allowStale ? 'local' : linearizable && 'linearizable'),

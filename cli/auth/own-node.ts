@@ -32,7 +32,9 @@ export async function ownNode(
     url,
     // The address at which a node of this machine listens is reached without a network.
     urls: [url + PLAIN_HTTP],
-    authToken: config.auth.local ? await ownToken(home, scope) : credentials.authToken || undefined,
+    authToken: config.auth.local
+      ? await ownToken(home, scope)
+      : (config.auth.keys && credentials.authToken) || undefined,
     ...(certificate !== null && { fetch: await pinnedFetch(resolve(home, certificate), credentials) }),
   };
 }

@@ -6,13 +6,13 @@ export type AuthToken = string | (() => string | Promise<string>);
 
 export interface AuthOptions {
   /**
-   * The token for nodes that need one. It goes to every node whose URL has no credentials, and each could use it in
-   * your name: give those of different organisations their own, as in `https://bearer:TOKEN@node.example`.
+   * The token for nodes that need one. A node could use it in your name, so with several nodes, mark those that it is
+   * for, as in `https://bearer@node.example`. A node gets another token by `https://bearer:TOKEN@node.example`.
    */
   readonly authToken?: AuthToken | undefined;
 }
 
-/** The user name that makes the password of a URL a bearer token. */
+/** The user name that makes the password of a URL a bearer token. Without a password, it asks for `authToken`. */
 const BEARER = 'bearer';
 
 /** The end of a URL that says that its network encrypts by itself, as a VPN or a service mesh does. */
@@ -25,6 +25,8 @@ export interface NodeUrl extends AuthOptions {
   readonly headers: { readonly authorization?: string };
   /** Set if requests would cross a network in clear, so that they may carry no secret. */
   readonly isPlain?: true;
+  /** Set if the URL says that `authToken` is for this node. */
+  readonly isMarked?: true;
 }
 
 export const URL_HINT = 'write it like http://127.0.0.1:7401, or with IPv6 like http://[::1]:7401';
@@ -56,6 +58,7 @@ export function parseNodeUrl(text: string): NodeUrl | null {
   url.hash = '';
   const address = { url: url.href, ...(isPlain && { isPlain }) };
   if (username === '' && password === '') return { ...address, headers: {} };
+  if (username === BEARER && password === '') return { ...address, headers: {}, isMarked: true };
   const isToken = username === BEARER && /^[\w-]+\.[\w-]+\.[\w-]*$/.test(password);
   const basic = (): string => btoa(`${decodePercent(username)}:${decodePercent(password)}`);
   return { ...address, headers: { authorization: isToken ? `Bearer ${password}` : `Basic ${basic()}` } };
@@ -70,13 +73,28 @@ export async function credentialsOf({ headers, authToken }: NodeUrl): Promise<No
   return { authorization: `Bearer ${bareToken(typeof authToken === 'string' ? authToken : await authToken())}` };
 }
 
-/** Puts a token into a valid URL that has no credentials of its own. */
-export function withToken(text: string, token: string): string {
-  const url = new URL(text);
-  return url.username === '' && url.password === ''
-    ? Object.assign(url, { username: BEARER, password: token }).href
-    : text;
+/** Returns those of the nodes that the one token of a client is for. Throws AUTH_NODES_UNMARKED if that is not known. */
+function tokenHolders(nodes: readonly NodeUrl[]): readonly NodeUrl[] {
+  const marked = nodes.filter(({ isMarked }) => isMarked);
+  if (marked.length > 0) return marked;
+  const open = nodes.filter(({ headers }) => headers.authorization === undefined);
+  const origins = [...new Set(open.map(({ url }) => new URL(url).origin))];
+  if (origins.length <= 1) return open;
+  throw new FaultError({
+    code: 'AUTH_NODES_UNMARKED',
+    message: `nothing was sent: it is not known which of ${origins.join(', ')} the token is for`,
+    hint: `a node could use it in your name: mark each that may have it, as in ${origins[0]!.replace('//', `//${BEARER}@`)}`,
+  });
 }
+
+/**
+ * Puts a token into those of the URLs that it is for, so that it stays with them in any part of the list. Throws like
+ * {@link parseNodeUrls}.
+ */
+export const withToken = (texts: readonly string[], token: string): string[] =>
+  parseNodeUrls(texts, token).map(({ authToken }, i) =>
+    authToken === undefined ? texts[i]! : Object.assign(new URL(texts[i]!), { username: BEARER, password: token }).href,
+  );
 
 /**
  * Decodes percent escapes to one character per byte, which is what `btoa` takes. Unlike `decodeURIComponent`, it leaves
@@ -86,21 +104,25 @@ const decodePercent = (text: string): string =>
   text.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 
 /**
- * Parses the URLs of several nodes. Throws a {@link FaultError}: BAD_URL if one is invalid, and TLS_NEEDED if others
- * could read the credentials on their way to it.
+ * Parses the URLs of several nodes, and gives `authToken` to those that it is for. Throws a {@link FaultError}: BAD_URL
+ * if one is invalid, TLS_NEEDED if others could read the credentials on their way to it, and AUTH_NODES_UNMARKED.
  */
 export function parseNodeUrls(texts: readonly string[], authToken?: AuthToken): NodeUrl[] {
-  return texts.map(text => {
+  const nodes = texts.map(text => {
     const url = parseNodeUrl(text);
-    if (url === null)
-      throw new FaultError({
-        code: 'BAD_URL',
-        message: `${JSON.stringify(withoutPassword(text))} is not a valid URL`,
-        hint: URL_HINT,
-      });
-    if (url.isPlain && (url.headers.authorization ?? authToken) !== undefined)
-      throw new FaultError(tlsNeededFault(url.url, 'the token or password'));
-    return authToken === undefined ? url : { ...url, authToken };
+    if (url !== null) return url;
+    throw new FaultError({
+      code: 'BAD_URL',
+      message: `${JSON.stringify(withoutPassword(text))} is not a valid URL`,
+      hint: URL_HINT,
+    });
+  });
+  const holders = authToken === undefined ? [] : tokenHolders(nodes);
+  return nodes.map(node => {
+    const hasToken = holders.includes(node);
+    if (node.isPlain && (hasToken || node.headers.authorization !== undefined))
+      throw new FaultError(tlsNeededFault(node.url, 'the token or password'));
+    return hasToken ? { ...node, authToken } : node;
   });
 }
 

@@ -28,7 +28,7 @@ test.each([
   ['http://bearer:a.b.c@10.0.0.1', undefined],
   ['http://ops:secret@[2001:db8::1]', undefined],
 ])('the library sends no credentials to %s', (url, authToken) => {
-  expect(() => rpcClient({ urls: ['https://other.example', url], authToken })).toThrow(/unencrypted/);
+  expect(() => rpcClient({ urls: ['https://ops:secret@other.example', url], authToken })).toThrow(/unencrypted/);
 });
 
 test('nor does a subscription', async () => {

@@ -1,8 +1,10 @@
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { exportSPKI, SignJWT, UnsecuredJWT } from 'jose';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { parseConfig } from '../../../../node/home/config.ts';
@@ -10,6 +12,7 @@ import { revokedDirectory, tokenId } from '../../../../node/rpc/auth/local-token
 import { SCOPES } from '../../../../node/rpc/auth/scopes.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
+import { runCli } from '../../../unit/cli/run.ts';
 import { bearer, callWith, guardedServer, ISSUER, signingKey, startProvider } from './guarded-server.ts';
 
 const inSeconds = (seconds: number) => Math.floor(Date.now() / 1_000) + seconds;
@@ -302,6 +305,30 @@ test('the client library gives each node its own token, and turns to the next if
   expect((await status([first.url], `Bearer ${await first.sign()}\r\n`)).ok).toBe(true);
   const withOwn = second.url.replace('//', `//bearer:${await second.sign()}@`);
   expect((await status([first.url, withOwn], await first.sign({ aud: 'mail' }))).ok).toBe(true);
+});
+
+test('the library and commands give a token only to the nodes that it is for', async () => {
+  const own = await setUp();
+  const authToken = await own.sign();
+  const seen: unknown[] = [];
+  const other = createServer(({ headers }, response) => {
+    seen.push(headers.authorization);
+    response.writeHead(503).end();
+  });
+  await once(other.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => other.close().closeAllConnections());
+  const otherUrl = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
+  const marked = (url: string): string => url.replace('//', '//bearer@');
+  const get = (urls: string[]) => runCli(['kv', 'get', 'org/price', '--rpc', urls.join(), '--auth-token', authToken]);
+
+  expect(() => rpcClient({ urls: [own.url, otherUrl], authToken })).toThrow(/which of .+ the token is for/);
+  expect((await get([own.url, otherUrl])).stderr).toMatch(/^error: AUTH_NODES_UNMARKED: /);
+  const urls = [otherUrl, marked(own.url)];
+  expect((await rpcClient({ urls, authToken }).call('chain_getStatus', {})).ok).toBe(true);
+  expect((await get(urls)).code).toBe(0);
+  expect(new Set(seen)).toEqual(new Set([undefined]));
+  expect((await get([marked(otherUrl), marked(own.url)])).code).toBe(0);
+  expect(seen.at(-1)).toBe(`Bearer ${authToken}`);
 });
 
 describe('the explorer', () => {
