@@ -7,7 +7,7 @@ import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { isOwnRefusal } from '../../client/transactions/refusals.ts';
 import { waitUntilFinal } from '../../client/transactions/submit.ts';
 import { addSignature } from '../../client/transactions/transaction.ts';
-import { parseTransactionFile } from '../../client/transactions/transaction-file.ts';
+import { genesisIdIn, parseTransactionFile } from '../../client/transactions/transaction-file.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
@@ -41,8 +41,8 @@ export function registerTx(program: Command): void {
     .addHelpText('after', '\nExample:\n  quorate tx submit payment.json')
     .addOption(timeoutOption())
     .action(async (file: string, { timeout }: { timeout: number }, command: Command) => {
-      const signed = readSigned(file);
-      await submit(await selectSynced(contextOf(command)), signed, timeout);
+      const { signed, genesisId } = readSigned(file);
+      await submit(await selectSynced(contextOf(command)), signed, genesisId, timeout);
     });
   tx.command('show <file>')
     .description('show what a signed transaction does, and who signed it')
@@ -50,7 +50,7 @@ export function registerTx(program: Command): void {
     .addHelpText('after', '\nExample:\n  quorate tx show payment.json')
     .action(async (file: string, options: ReadOptions, command: Command) => {
       const context = contextOf(command);
-      const signed = readSigned(file);
+      const { signed } = readSigned(file);
       const text = context.output.json ? '' : await contentText(context, signed, options);
       context.output.answer(contentOf(signed, context.modules), () => text);
     });
@@ -64,11 +64,11 @@ export function registerTx(program: Command): void {
     .action(async (file: string, options: SignOptions, command: Command) => {
       const context = contextOf(command);
       const { output } = context;
-      const unsigned = readSigned(file);
+      const { signed: unsigned, genesisId } = readSigned(file);
       // Show the content before asking for the passphrase: nobody should sign what they have not seen.
       if (!output.json) output.note(await contentText(context, unsigned, options));
       const { key } = await openSignatory(context, options.wallet, options);
-      writeSigned(output, await addSignature(unsigned, key), options.out ?? true);
+      writeSigned(output, await addSignature(unsigned, key), genesisId, options.out ?? true);
     });
   tx.command('get <id>')
     .description('show a transaction with its status and receipt')
@@ -164,10 +164,11 @@ interface SignOptions extends PassphraseOptions, ReadOptions {
   readonly out?: string;
 }
 
-function readSigned(file: string): IdentifiedTransaction {
+function readSigned(file: string): { readonly signed: IdentifiedTransaction; readonly genesisId: string | null } {
   if (isHash(file) && !existsSync(file))
     throw usageError(`${file} is an id, and this command needs a file`, `quorate tx get ${file} shows the transaction`);
-  return unwrap(parseTransactionFile(readText(file)));
+  const text = readText(file);
+  return { signed: unwrap(parseTransactionFile(text)), genesisId: genesisIdIn(text) };
 }
 
 /** Describes only the bytes that are signed: anything else in the file may be false. */

@@ -17,7 +17,7 @@ import {
   requestId,
   settingsOf,
 } from '../../client/transactions/attempts.ts';
-import { parseTransactionFile, transactionFile } from '../../client/transactions/transaction-file.ts';
+import { genesisIdIn, parseTransactionFile, transactionFile } from '../../client/transactions/transaction-file.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { syncDirectory } from '../../node/home/directory.ts';
 import { replaceFile } from '../../node/home/replace-file.ts';
@@ -27,6 +27,11 @@ import { hideFromGit } from '../network/directory.ts';
 
 /** With a flipped bit in `request`, a repetition would not find its attempt. */
 const checksumOf = (content: object): number => crc32(JSON.stringify(content));
+
+interface AttemptFile extends KeptAttempt {
+  /** Null in the files of release 0.3.0. */
+  readonly genesisId: string | null;
+}
 
 export class AttemptFiles implements AttemptStore {
   readonly #home: string;
@@ -52,7 +57,7 @@ export class AttemptFiles implements AttemptStore {
   }
 
   /** The id of an attempt for which no command waits, and that `isLike` selects; null if there is none. */
-  findReleased(isLike: (kept: KeptAttempt) => boolean): string | null {
+  findReleased(isLike: (kept: AttemptFile) => boolean): string | null {
     for (const kept of this.#readAll().filter(isLike)) {
       const attempt = this.#claim(kept);
       attempt?.release();
@@ -77,7 +82,7 @@ export class AttemptFiles implements AttemptStore {
       if (kept.settings.some(setting => overwritten.includes(setting))) this.#claim(kept)?.forget();
     const { transaction, signedAt } = attempt;
     const content = {
-      ...transactionFile(transaction),
+      ...transactionFile(transaction, request.ledger),
       signedAt: formatTimestamp(signedAt),
       request: requestId(request),
       settings: settingsOf(request),
@@ -134,14 +139,14 @@ export class AttemptFiles implements AttemptStore {
   }
 
   /** The oldest first. */
-  #readAll(): KeptAttempt[] {
+  #readAll(): AttemptFile[] {
     return listDirectory(this.#folder)
       .flatMap(name => (/^[0-9a-f]{64}\.json$/.test(name) ? (this.#read(name.slice(0, 64)) ?? []) : []))
       .sort((a, b) => a.signedAt - b.signedAt);
   }
 
   /** Throws PENDING_DAMAGED: a file that cannot be read may be that of the very request which is being repeated. */
-  #read(id: string): KeptAttempt | null {
+  #read(id: string): AttemptFile | null {
     const path = this.pathOf(id);
     let text: string;
     try {
@@ -156,7 +161,13 @@ export class AttemptFiles implements AttemptStore {
       const { request, settings, signedAt } = content as Pick<KeptAttempt, 'request' | 'settings'> & {
         signedAt: string;
       };
-      return { transaction: transaction.value, signedAt: Date.parse(signedAt), request, settings };
+      return {
+        transaction: transaction.value,
+        signedAt: Date.parse(signedAt),
+        request,
+        settings,
+        genesisId: genesisIdIn(text),
+      };
     }
     throw new FaultError({
       code: 'PENDING_DAMAGED',

@@ -7,15 +7,16 @@ import type { Rpc } from '../../client/rpc/rpc.ts';
 import { parseAmount } from '../../client/text/amount.ts';
 import { validUntilOf } from '../../client/transactions/transaction.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
-import { addressOf, type Genesis } from '../../ledger/genesis/genesis.ts';
+import { addressOf, type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import type { Limits } from '../../ledger/module/operation.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
-import type { ChainId, MemberId, Millis } from '../../ledger/types/ids.ts';
+import type { ChainId, Hash, MemberId, Millis } from '../../ledger/types/ids.ts';
 import { readTextBytes } from '../input/input-files.ts';
 
 export interface ChainInfo {
   readonly chainId: ChainId;
+  readonly genesisId: Hash;
   readonly engine: string;
   readonly limits: Limits;
   /** Returns the present time of the network. Compute the times in operations from it. */
@@ -37,13 +38,14 @@ export interface ChainInfo {
  */
 export async function chainInfoFromNode(rpc: Rpc, known: ChainInfo | null = null): Promise<ChainInfo> {
   const status = unwrap(await rpc.call('chain_getStatus', {}));
-  if (known !== null && status.chainId !== known.chainId) throw wrongChain(known.chainId, status.chainId);
+  if (known !== null) checkSameLedger(known, status);
   const nodeNow = Date.parse(status.now);
   const answeredAt = performance.now();
   // Somebody may read a long list of payments before typing the passphrase, so count the time since the answer.
   const now = () => nodeNow + Math.round(performance.now() - answeredAt);
   return {
     chainId: status.chainId,
+    genesisId: status.genesisId,
     engine: status.engine,
     limits: status.limits,
     now,
@@ -75,6 +77,7 @@ export function chainInfoFromGenesis(path: string): ChainInfo {
   const genesis = readGenesis(path);
   return {
     chainId: genesis.chainId,
+    genesisId: genesisId(genesis),
     engine: genesis.consensus.engine,
     limits: genesis.limits,
     now: Date.now,
@@ -94,12 +97,21 @@ export function chainInfoFromGenesis(path: string): ChainInfo {
 export const memberAtGenesis = ({ members }: Genesis, account: Address): Genesis['members'][number] | undefined =>
   members.find(({ accounts }) => accounts.some(holders => addressOf(holders) === account));
 
-export const wrongChain = (chainId: ChainId, nodeChainId: ChainId): FaultError =>
-  new FaultError({
+/** Throws WRONG_CHAIN. A network that is created anew can have the same chain id, and takes the same signatures. */
+export function checkSameLedger(
+  wanted: { readonly chainId: ChainId; readonly genesisId: string | null },
+  node: Pick<ChainInfo, 'chainId' | 'genesisId'>,
+): void {
+  const isOtherGenesis = wanted.chainId === node.chainId && (wanted.genesisId ?? node.genesisId) !== node.genesisId;
+  if (wanted.chainId === node.chainId && !isOtherGenesis) return;
+  const nameOf = ({ chainId, genesisId: id }: typeof wanted): string =>
+    isOtherGenesis ? `${chainId} with the genesis ${id}` : chainId;
+  throw new FaultError({
     code: 'WRONG_CHAIN',
-    message: `the transaction is for the ledger ${chainId}, and the node belongs to ${nodeChainId}`,
-    hint: `send it to a node of ${chainId}: give its address with --rpc`,
+    message: `the transaction is for the ledger ${nameOf(wanted)}, and the node belongs to ${nameOf(node)}`,
+    hint: `send it to a node of ${nameOf(wanted)}: give its address with --rpc`,
   });
+}
 
 function unknownToken(token: string, source: string): FaultError {
   return new FaultError({

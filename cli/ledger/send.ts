@@ -162,7 +162,7 @@ export async function sendPrepared<O extends SendOptions>(
     if (objection !== undefined) throw objection;
     return buildSigned(wallet, chainInfo, options, operations);
   }
-  if (options.offline !== undefined) writeSigned(context.output, await sign(), options.offline);
+  if (options.offline !== undefined) writeSigned(context.output, await sign(), chainInfo.genesisId, options.offline);
   else await sendRequest(context, request, sign, options.timeout);
 }
 
@@ -229,12 +229,17 @@ export async function buildSigned(
 }
 
 /** Writes a signed transaction to a file, or to stdout. */
-export function writeSigned(output: Output, signed: IdentifiedTransaction, target: string | true): void {
+export function writeSigned(
+  output: Output,
+  signed: IdentifiedTransaction,
+  genesisId: string | null,
+  target: string | true,
+): void {
   if (target === true) {
-    output.answerJson(JSON.stringify(transactionFile(signed), null, 2));
+    output.answerJson(JSON.stringify(transactionFile(signed, genesisId), null, 2));
     return;
   }
-  const written = saveSigned(signed, target);
+  const written = saveSigned(signed, genesisId, target);
   output.answer(written, () => writtenText(written));
 }
 
@@ -243,8 +248,8 @@ interface Written {
   readonly file: string;
 }
 
-export function saveSigned(signed: IdentifiedTransaction, file: string): Written {
-  writeOutputFile(file, `${JSON.stringify(transactionFile(signed), null, 2)}\n`);
+export function saveSigned(signed: IdentifiedTransaction, genesisId: string | null, file: string): Written {
+  writeOutputFile(file, `${JSON.stringify(transactionFile(signed, genesisId), null, 2)}\n`);
   return { id: signed.id, file };
 }
 

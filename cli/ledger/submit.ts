@@ -14,7 +14,7 @@ import { fieldTable, pairsText, printable } from '../output/layout.ts';
 import type { Output } from '../output/output.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { AttemptFiles } from './attempt-files.ts';
-import { wrongChain } from './chain-info.ts';
+import { checkSameLedger } from './chain-info.ts';
 import { refusalOf, senderRefusal, unknownSenderRefusal } from './refusal.ts';
 
 export type CommandRequest = Omit<Request, 'ledger'>;
@@ -38,7 +38,10 @@ export async function sendRequest(
   const isNamed = idempotency.keysIn(request.operations).length > 0;
   // Do not send a transaction that was already done: the ledger would record its refusal for ever.
   if (await printEarlierReceipt(context, request, finalityDepth)) return files.claim(request)?.forget();
-  if (!files.isEmpty() && !files.has(request)) checkNotRenamed(context, request, files);
+  if (!files.isEmpty() && !files.has(request)) {
+    checkNotMoved(request, files);
+    checkNotRenamed(context, request, files);
+  }
   const hintFor = (signed: IdentifiedTransaction): string =>
     `run the same command again, which takes effect once; ${waitHint(context, signed)}`;
   let stopListening = (): void => {};
@@ -90,6 +93,23 @@ function checkNotRenamed({ idempotency, urls }: Context, request: Request, files
   });
 }
 
+/** A retry that reaches a node of another network would pay there too. Throws OTHER_NETWORK. */
+function checkNotMoved(request: Request, files: AttemptFiles): void {
+  const wanted = requestId(request);
+  const id = files.findReleased(kept =>
+    kept.genesisId === null
+      ? kept.request !== wanted && requestId({ ...kept.transaction.body, ledger: request.ledger }) === wanted
+      : kept.request === requestId({ ...request, ledger: kept.genesisId }),
+  );
+  if (id === null) return;
+  throw new FaultError({
+    code: 'OTHER_NETWORK',
+    message: 'nothing was sent: the same command was sent to another network, where its outcome is not known',
+    hint: `give a node of that network with --rpc, which finishes it; or delete ${files.pathOf(id)} to do it here`,
+    data: { earlier: id },
+  });
+}
+
 /** The ledger remembers a request that has a name, so its command also works in a home that cannot be written. */
 const ifWritable = (files: AttemptFiles): AttemptStore => ({
   claim: request => files.claim(request),
@@ -109,10 +129,15 @@ function attemptHint({ urls }: Context, { code, hint, data }: Fault, id: string,
  * Sends a transaction from a file until it is final, and prints its receipt. It may have been sent before: then another
  * node may have accepted it, although this one refuses it. Throws like {@link sendRequest}.
  */
-export async function submit(context: Context, signed: IdentifiedTransaction, timeoutMs: number): Promise<void> {
+export async function submit(
+  context: Context,
+  signed: IdentifiedTransaction,
+  genesisId: string | null,
+  timeoutMs: number,
+): Promise<void> {
   const { rpc, output } = context;
-  const { chainId, finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
-  if (signed.body.chainId !== chainId) throw wrongChain(signed.body.chainId, chainId);
+  const { finalityDepth, ...status } = unwrap(await rpc.call('chain_getStatus', {}));
+  checkSameLedger({ chainId: signed.body.chainId, genesisId }, status);
   if (await printEarlierReceipt(context, signed.body, finalityDepth)) return;
   output.note(`transaction ${signed.id}`);
   const wait = waitHint(context, signed);

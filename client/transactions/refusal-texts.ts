@@ -129,6 +129,7 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["UNKNOWN_KEY","the key does not exist"],
   ["CONDITION_FAILED","the key was not in the state that the sender required: the number is its revision"],
   ["KEY_RESERVED","the key begins with the id of another member, or the address of another account, and is for that alone"],
+  ["CANNOT_EXPIRE","a value of 32 bytes under a key that contains /once/ is an idempotency key, which never expires"],
   ["KEY_HELD","the key belongs to another member"],
   ["ALREADY_OPEN","the transaction had already opened a deal"],
   ["DEAL_OVER","the deal had expired, or was already settled"],

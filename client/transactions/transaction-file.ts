@@ -7,6 +7,7 @@ import { identify } from '../../ledger/crypto/ids.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
+import { isHash } from '../../ledger/types/ids.ts';
 import {
   encodeTransaction,
   type IdentifiedTransaction,
@@ -54,13 +55,20 @@ export const fromWrappedBase64 = (text: string): Bytes | null => fromBase64(text
 /** Encodes a signed transaction as the API and transaction files take it: the canonical encoding in base64. */
 export const transactionText = (signed: IdentifiedTransaction): string => toBase64(encodeTransaction(signed));
 
-/** Returns the JSON of a transaction file. All fields except `tx` are only for people to read. */
-export function transactionFile(signed: IdentifiedTransaction): Readonly<Record<string, unknown>> {
+/**
+ * Returns the JSON of a transaction file. No field except `tx` is signed. With the `genesisId` of its network,
+ * commands do not send it to another one that has the same chain id.
+ */
+export function transactionFile(
+  signed: IdentifiedTransaction,
+  genesisId: string | null = null,
+): Readonly<Record<string, unknown>> {
   const { id, body, signatures } = signed;
   return {
     version: VERSION,
     id,
     chainId: body.chainId,
+    ...(genesisId !== null && { genesisId }),
     sender: body.sender,
     validUntil: formatTimestamp(body.validUntil),
     operations: body.operations.map(operation => operation.kind),
@@ -77,6 +85,12 @@ export function parseTransactionFile(text: string): Result<IdentifiedTransaction
   if (text.length > FILE_LENGTH_MAX) return damaged('it is too long');
   const trimmed = text.trim();
   return trimmed.startsWith('{') ? parseJsonFile(trimmed) : parseEncoded(trimmed);
+}
+
+/** Returns the network that a transaction file was made for; null if it does not say. */
+export function genesisIdIn(text: string): string | null {
+  const { genesisId } = objectOf(tryParseJson(text.trim()));
+  return typeof genesisId === 'string' && isHash(genesisId) ? genesisId : null;
 }
 
 function parseJsonFile(text: string): Result<IdentifiedTransaction, Fault> {

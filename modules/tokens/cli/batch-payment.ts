@@ -269,7 +269,7 @@ async function writeOffline(
     const operations = part.flatMap(payment => payment.operations);
     signed.push(await buildSigned(wallet, chainInfo, options, operations));
   }
-  if (target === true) return writeSigned(output, signed[0]!, target);
+  if (target === true) return writeSigned(output, signed[0]!, chainInfo.genesisId, target);
   const { offlineTransactionsMax, windowMs } = chainInfo.limits;
   if (signed.length > offlineTransactionsMax && signed[0]!.body.validUntil > chainInfo.now() + windowMs)
     output.note(
@@ -278,7 +278,7 @@ async function writeOffline(
     );
   const { dir, name, ext } = parse(target);
   const files = signed.map((transaction, i) =>
-    saveSigned(transaction, parts.length === 1 ? target : join(dir, `${name}-${i + 1}${ext}`)),
+    saveSigned(transaction, chainInfo.genesisId, parts.length === 1 ? target : join(dir, `${name}-${i + 1}${ext}`)),
   );
   output.answer({ ...resultOf(payments), files }, () => files.map(writtenText).join('\n'));
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { stopNode } from '../../../cli/network/process.ts';
 import { networkUp } from '../../../cli/network/up.ts';
 import { openWallet } from '../../../cli/wallet/store.ts';
@@ -129,6 +129,27 @@ describe('a command that is run again', () => {
     expect(await received(() => run(...paying(4)))).toBe(4);
   });
 
+  it('is refused by another network with the same chain id, as is a signed file', async () => {
+    const other = join(temporaryDirectory(), 'net');
+    const { chainId } = unwrap(await rpc.call('chain_getStatus', {}));
+    await run('network', 'create', '--validators', '1', '--base-port', '0', '--out', other, '--chain-id', chainId);
+    onTestFinished(() => stopNode(join(other, 'node0')).then(() => {}));
+    const there = ['--rpc', (await networkUp(other))[0]!.rpcUrl];
+    const putting = ['kv', 'put', 'org0/moved', '1', '--wallet', 'org0'];
+    const file = join(home, 'moved.json');
+    await run(...putting, '--offline', file);
+    await run('tx', 'sign', file, '--wallet', 'org0', '--out', file);
+    await killed('answers', putting);
+    expect((await run(...putting, ...there)).stderr).toMatch(/^error: OTHER_NETWORK: /m);
+    for (const args of [
+      ['tx', 'submit', file],
+      [...putting, '--genesis', join(home, 'genesis.json')],
+    ])
+      expect((await run(...args, ...there)).stderr).toMatch(/^error: WRONG_CHAIN: .+ with the genesis /m);
+    expect((await run(...putting)).code).toBe(0);
+    expect(pendingFiles()).toEqual([]);
+  });
+
   it('sets a value again that another command has changed since', async () => {
     const putting = (value: string) => ['kv', 'put', 'org0/mode', value, '--wallet', 'org0'];
     await killed('answers', putting('on'));
@@ -222,12 +243,12 @@ describe('a file of payments that is run again', () => {
     expect(await outcomes(reworked.slice(0, 1), 'treasury', '--anyway')).toEqual(['paid']);
   });
 
-  it('refuses a row whose name has expired', async () => {
+  it('skips a row whose name was written with an expiry', async () => {
     const value = onceValue([operationOf(transfer, { token: 'QRT', to: payee, amount: 100n })]);
     const expired = { key: onceKey(treasury.address, 'old'), value, ttlMs: 0, condition: null };
     unwrap(await sendOperations(rpc, treasury, [operationOf(put, expired)]));
     await run('kv', 'prune', '--wallet', 'org0');
-    expect(await outcomes(['1;old'])).toEqual(['NAME_EXPIRED']);
+    expect(await outcomes(['1;old'])).toEqual(['paidBefore']);
   });
 });
 

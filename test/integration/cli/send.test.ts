@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { readGenesis } from '../../../cli/ledger/chain-info.ts';
 import {
   createTransactionBody,
   operationOf,
@@ -13,6 +14,7 @@ import {
 } from '../../../client/transactions/transaction.ts';
 import { fromBase64, toBase64, transactionFile } from '../../../client/transactions/transaction-file.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
+import { genesisId } from '../../../ledger/genesis/genesis.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -598,7 +600,9 @@ it('with --genesis pays what was typed, on that ledger, whatever a dishonest nod
   const size = ['--validators', '1', '--base-port', '0'];
   (await runCli(['network', 'create', ...size, '--chain-id', 'test', '--out', network, '--json'], { env })).json();
   const genesis = ['--genesis', join(network, 'genesis.json')];
+  const status = (defaults.chain_getStatus!({}) as { result: object }).result;
   overrides = {
+    chain_getStatus: () => ({ result: { ...status, genesisId: genesisId(readGenesis(genesis[1]!)) } }),
     tx_wait: ({ id }) => receiptOf(id),
     token_get: ({ token }) => ({ result: { token, decimals: 8 } }),
   };
@@ -606,7 +610,6 @@ it('with --genesis pays what was typed, on that ledger, whatever a dishonest nod
   const { tx } = node.calls.findLast(each => each.method === 'tx_submit')!.params;
   const [paid] = payloadsOf(transfer, decodeTrusted(transaction, fromBase64(String(tx))!).body.operations);
   expect(paid!.amount).toBe(1250n);
-  const status = (defaults.chain_getStatus!({}) as { result: object }).result;
   overrides = { chain_getStatus: () => ({ result: { ...status, chainId: 'other' } }) };
   expect((await pay(...genesis)).stderr).toMatch(/^error: WRONG_CHAIN: the transaction is for the ledger test, /);
 });
