@@ -48,6 +48,12 @@ const MARK = 0x40;
 
 const prefixOf = (name: string): Bytes => concatBytes(Uint8Array.of(MARK), encode(text(32), name));
 
+/** Asks the service with this name on another node. */
+export const requestOf =
+  (name: string, network: Pick<Network, 'request'>): ServicePorts['request'] =>
+  (node, question, signal, bytesMax) =>
+    network.request(node, concatBytes(prefixOf(name), question), signal, undefined, bytesMax);
+
 export function startService(
   name: string,
   start: (ports: ServicePorts) => Service,
@@ -57,8 +63,7 @@ export function startService(
     ...shared,
     directory: join(dataDirectory, serviceDirectory(name)),
     peers: () => network.peers().map(({ key }) => key),
-    request: (node, question, signal, bytesMax) =>
-      network.request(node, concatBytes(prefixOf(name), question), signal, undefined, bytesMax),
+    request: requestOf(name, network),
   });
 }
 
