@@ -123,6 +123,8 @@ export const MISSING_PROPERTIES_FAIL = 8;
 export const APPROVALS_RUN_ONCE = 8;
 /** Installed modules see which operation of its transaction runs, and the id of what is disclosed. */
 export const OPERATIONS_NUMBERED = 8;
+/** Two things of an installed module cannot share a key because a part of it contains the separator. */
+export const KEY_PARTS_KEPT = 8;
 /** A contract computes what it would on Ethereum, or its whole transaction fails. */
 export const CALLS_GET_THEIR_GAS = 8;
 /** The highest nonce of an Ethereum address cannot be used, as in EIP-2681. */
