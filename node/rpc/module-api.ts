@@ -40,11 +40,15 @@ export interface ModuleApi {
   /** What the filter `concerns` finds besides the attributes of events. */
   readonly subjects?: Subjects;
   readonly purpose?: Purpose;
-  /** The kinds that a filter may name of a module that is not built in. Null if this node cannot know them all. */
+  /**
+   * The kinds that a filter may name of a module that is not built in, or some of them that include `wanted`. Null if
+   * this node cannot know them all.
+   */
   kindsOf?(
     ports: Pick<ModuleMethodPorts, 'state' | 'services'>,
     module: string,
     what: 'event' | 'operation',
+    wanted: string,
   ): readonly string[] | null;
 }
 

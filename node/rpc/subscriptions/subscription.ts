@@ -209,7 +209,7 @@ function kindFault(
           'docs/reference/modules/ lists the operations; for events, subscribe to the topic events',
         ];
   const module = moduleNameOf(kind);
-  const told = isOfInstalledModule(kind) ? apis.map(api => api.kindsOf?.(ports, module, what)) : [];
+  const told = isOfInstalledModule(kind) ? apis.map(api => api.kindsOf?.(ports, module, what, kind)) : [];
   if (told.includes(null)) return null;
   const installed = told.flatMap(some => some ?? []);
   const kinds = [...builtIn, ...installed];
