@@ -32,7 +32,7 @@ import {
   valueIn,
 } from '../rules/version.ts';
 import { asResult, createListings, type Listings, type ReadOptions } from './listings.ts';
-import { completeNamed, findNamed, namedSession } from './once.ts';
+import { completeNamed, findNamed, namedSession, withoutRepetitions } from './once.ts';
 import { makeDisclosure, makeProof } from './proof.ts';
 import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
 import { signVersion } from './signing.ts';
@@ -189,6 +189,9 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     const [composed] = spellingsOf(key);
     if (composed === undefined) return notAKey();
     const { once, ttlMs, writeQuorum } = given;
+    const replaced = (node: ReplicaNode) => replacedBy(node, name, key, kind, given);
+    // Before the search, or an attempt that has missed the first one could replace what was written after that.
+    const before = once === undefined ? null : await withNode(replaced);
     const found =
       once === undefined ? null : await findNamed(listings.history(key), signer.address, once).then(ok, asResult);
     if (found?.ok === false) return found;
@@ -198,7 +201,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
       return held.ok ? ok({ id: earlier.id, members: held.value }) : held;
     }
     return send(async node => {
-      const seen = await replacedBy(node, name, key, kind, given);
+      const seen = before ?? (await replaced(node));
       if (!seen.ok) return seen;
       const [first = composed, ...others] = seen.value.spellings;
       return ok(
@@ -296,7 +299,10 @@ async function read(node: ReplicaNode, name: string, key: string, quorum: Quorum
   const dots = contextOf(
     [...shown, ...hidden.filter(({ time }) => time > erasedUntil)].map(({ signed }) => signed.header),
   );
-  const versions = shown.sort((a, b) => b.time - a.time);
+  const versions = await withoutRepetitions(
+    node,
+    shown.sort((a, b) => b.time - a.time),
+  );
   return ok({ versions, context: contextText({ dots, erasedUntil }), erasedUntil, members, dots, spellings });
 }
 

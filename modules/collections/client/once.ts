@@ -2,7 +2,7 @@
  * Finds the version that an earlier call has written under the same name. The name is kept as the beginning of the
  * version's session, so nothing about a private write reaches the ledger.
  */
-import { sha256 } from '#crypto';
+import { sha256, sha256Hex } from '#crypto';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Bytes, concatBytes, equalBytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -13,6 +13,7 @@ import { fetchBody, sendVersion, type VersionInfo } from './versions.ts';
 /** The rest of a session stays random, so that two attempts in the same millisecond have different dots. */
 const MARK_BYTES = 6;
 
+const markIn = ({ signed }: VersionInfo): Bytes => signed.header.session.subarray(0, MARK_BYTES);
 const markOf = (name: string): Bytes => sha256(utf8(name)).subarray(0, MARK_BYTES);
 
 export const namedSession = (name: string, random: Bytes): Bytes =>
@@ -27,8 +28,7 @@ export async function findNamed(
   const mark = markOf(name);
   let found: VersionInfo | null = null;
   for await (const version of history)
-    if (version.author === author && equalBytes(version.signed.header.session.subarray(0, MARK_BYTES), mark))
-      found = version;
+    if (version.author === author && equalBytes(markIn(version), mark)) found = version;
   return found;
 }
 
@@ -56,4 +56,30 @@ export async function completeNamed(
   if (!stored.ok) return stored;
   if (!equalBytes(stored.value.subarray(SALT_BYTES), body.subarray(SALT_BYTES))) return taken;
   return sendVersion(node, earlier.signed, stored.value, quorum);
+}
+
+const ttlOf = ({ erasesAt, time }: VersionInfo): number | null => (erasesAt === null ? null : erasesAt - time);
+
+const mayRepeat = (one: VersionInfo, other: VersionInfo): boolean =>
+  [one, other].every(({ kind }) => kind === 'value') &&
+  one.author === other.author &&
+  equalBytes(markIn(one), markIn(other)) &&
+  ttlOf(one) === ttlOf(other) &&
+  one.signed.header.size === other.signed.header.size;
+
+/**
+ * Attempts of one write that have missed each other leave concurrent versions, which are no conflict. Keeps the oldest
+ * of them. `versions` are newest first. Their salts differ, so only their values tell that they are the same.
+ */
+export async function withoutRepetitions(node: ReplicaNode, versions: readonly VersionInfo[]): Promise<VersionInfo[]> {
+  const digests = new Map<VersionInfo, string>();
+  for (const version of versions) {
+    if (!versions.some(other => other !== version && mayRepeat(version, other))) continue;
+    const body = await fetchBody(node, version);
+    // One that cannot be compared stays, and shows as a conflict.
+    if (body.ok) digests.set(version, sha256Hex(body.value.subarray(SALT_BYTES)));
+  }
+  const repeats = (one: VersionInfo, other: VersionInfo): boolean =>
+    digests.has(one) && digests.get(one) === digests.get(other) && mayRepeat(one, other);
+  return versions.filter((version, at) => !versions.slice(at + 1).some(older => repeats(version, older)));
 }

@@ -249,6 +249,22 @@ it('writes a private value once, and nothing of it to the ledger', async () => {
   expect(await values()).toEqual(['My4wMA==']);
 });
 
+it('shows one version of a private write that two gateways have made at once', async () => {
+  const path = '/v1/collections/prices/value?key=cider';
+  const put = (key: string, value: string, query = '', at = first) =>
+    call(path + query, { method: 'PUT', key, body: { value }, at });
+  for (let i = 0; i < 8; i++) {
+    const value = btoa(`price ${i}`);
+    const answers = await Promise.all([first, second].map(at => put(`cider-${i}`, value, '', at)));
+    expect(answers.map(({ status }) => status)).toEqual([200, 200]);
+    expect((await call(path)).json.versions).toMatchObject([{ value }]);
+  }
+  const stale = `&context=${(await call(path)).json.context}`;
+  await put('one', btoa('same'), stale);
+  await put('other', btoa('same'), stale);
+  expect((await call(path)).json.versions).toHaveLength(2);
+});
+
 it('streams events, goes on after an id on another gateway, and ends with the token', async () => {
   const own = await tokenFor(plan.authHome, 'read');
   async function* messages(at: GatewayProcess, id = '') {
