@@ -33,7 +33,8 @@ export function postTo(node: NodeUrl, fetch?: typeof globalThis.fetch): Post {
   // An application that has replaced `fetch` expects to see the requests.
   if (fetch !== undefined || globalThis.fetch !== initialFetch || url.protocol !== 'http:')
     return postByFetch(node, fetch);
-  const fixed = { ...headersFor(node), 'accept-encoding': 'identity' };
+  // Common firewalls refuse a request without a user agent, which `fetch` adds by itself.
+  const fixed = { 'user-agent': 'Quorate', ...headersFor(node), 'accept-encoding': 'identity' };
   return async (body, signal) => {
     const headers = node.authToken === undefined ? fixed : { ...fixed, ...(await credentialsOf(node)) };
     // The server may have closed idle connections while the event loop was blocked, and a request on one of them would

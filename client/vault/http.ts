@@ -38,7 +38,12 @@ export function connectVault({ address, namespace, tls }: VaultSettings): Send {
   const protocol = process.getBuiltinModule(address.protocol === 'https:' ? 'node:https' : 'node:http');
   const agent = new protocol.Agent({ ...tls, keepAlive: true, rejectUnauthorized: true, allowPartialTrustChain: true });
   const base = `${address.href.replace(/\/+$/, '')}/v1/`;
-  const fixed = { 'x-vault-request': 'true', ...(namespace && { 'x-vault-namespace': namespace }) };
+  // Common firewalls refuse a request without a user agent.
+  const fixed = {
+    'user-agent': 'Quorate',
+    'x-vault-request': 'true',
+    ...(namespace && { 'x-vault-namespace': namespace }),
+  };
 
   async function exchange({ path, body }: Call, token: string, signal: AbortSignal): Promise<Reply> {
     const headers = { ...fixed, 'x-vault-token': token, ...(body && { 'content-type': 'application/json' }) };
