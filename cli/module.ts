@@ -15,6 +15,7 @@ export type { Examination, ExaminedHome } from './doctor/examination.ts';
 export { atFault, type Finding, fine, unknown, warning } from './doctor/finding.ts';
 export { EXIT_FAILED, exitCodeOf, faultLine, faultOf, isSystemError, usageError } from './fault.ts';
 export { tryLockFile } from './file-lock.ts';
+export { GENESIS_OPTION, type GenesisOptions } from './gateway/genesis-option.ts';
 export { type Card, cardId, rolesOf } from './genesis/card.ts';
 export { readCard } from './genesis/card-file.ts';
 export { confirm } from './input/confirm.ts';

@@ -5,6 +5,7 @@
 import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { GATEWAYS_FOLDER, hasOnlyNetworks } from '../gateway/wallet-folder.ts';
 import { GIT_IGNORE } from '../network/directory.ts';
 import { nodeName } from '../network/plan.ts';
 import { runningPid } from '../network/process.ts';
@@ -23,6 +24,8 @@ export function checkDemoDirectory(home: string): void {
   if (entries === null || entries.length === 0) return;
   if (!isMarked(home)) throw notOurs(home, 'the demo did not make it');
   const known = [GIT_IGNORE, MARKER_FILE, PROOF_FILE, 'genesis.json', 'wallets', 'pending', ...NODES];
+  if (lstatSync(join(home, GATEWAYS_FOLDER), { throwIfNoEntry: false })?.isDirectory() && hasOnlyNetworks(home))
+    known.push(GATEWAYS_FOLDER);
   const foreign = entries.find(entry => !known.includes(entry));
   if (foreign !== undefined) throw notOurs(home, `the demo did not make ${foreign} in it`);
   const wallet = entriesOf(join(home, 'wallets'))?.find(entry => !WALLETS.includes(entry));

@@ -1,9 +1,16 @@
-/** Keeps a gateway on one network: in another one, what it has done once would be done again. */
+/** Keeps a gateway or an export on one network: in another one, what it has done once would be done again. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { NetworkPin } from '../../client/rpc/network-pin.ts';
 import { withoutPassword } from '../../client/rpc/node-url.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
+import { genesisId as idOf } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { isHash } from '../../ledger/types/ids.ts';
+import { readGenesis } from '../ledger/chain-info.ts';
 import { type Nodes, nodesAt } from '../ledger/nodes.ts';
+import type { GenesisOptions } from './genesis-option.ts';
+import { WalletFolder } from './wallet-folder.ts';
 
 /** A gateway also starts while nodes are down or silent. */
 const ANSWER_MS = 5_000;
@@ -13,17 +20,50 @@ async function genesisAt(url: string): Promise<{ readonly url: string; readonly 
   return status.ok ? [{ url: withoutPassword(url), genesisId: status.value.genesisId }] : [];
 }
 
-/** Throws OTHER_NETWORK if the nodes that answer disagree. If none does, the first later answer decides. */
-export async function pinNetwork<T extends Nodes>(nodes: T): Promise<T> {
-  const pin = new NetworkPin(
-    'start a node of the first network; if that was created again on purpose, restart the gateway',
-  );
+/** Throws OTHER_NETWORK if the nodes that answer disagree with each other, or with the pin. */
+async function pinNodes<T extends Nodes>(nodes: T, pin: NetworkPin): Promise<T> {
   const found = (await Promise.all(nodes.urls.map(genesisAt))).flat();
-  if (found.some(({ url, genesisId }) => pin.check(url, genesisId) !== null))
+  if (new Set(found.map(({ genesisId }) => genesisId)).size > 1)
     throw new FaultError({
       code: 'OTHER_NETWORK',
       message: `the nodes have different geneses: ${found.map(each => `${each.url} has ${each.genesisId}`).join(', ')}`,
       hint: 'give only nodes of one network in --rpc',
     });
+  const fault = found[0] && pin.check(found[0].url, found[0].genesisId);
+  if (fault) throw new FaultError(fault);
   return { ...nodes, ...nodesAt(nodes.urls, nodes.consistency, pin) };
+}
+
+const genesisIdOf = (fileOrId: string): string => (isHash(fileOrId) ? fileOrId : idOf(readGenesis(fileOrId)));
+
+/** For an export, whose cursor remembers the network. `anew` says how to begin a new one. */
+export function pinExport<T extends Nodes>(nodes: T, { genesis }: GenesisOptions, anew: string): Promise<T> {
+  const genesisId = genesis === undefined ? undefined : genesisIdOf(genesis);
+  const move = genesisId === undefined ? anew : `give its --genesis, and ${anew}`;
+  const hint = `give nodes of the former network in --rpc; to move to the other one on purpose, ${move}`;
+  return pinNodes(nodes, new NetworkPin(hint, { genesisId }));
+}
+
+/**
+ * For what signs with a wallet. Its network is that of earlier runs, else that of `--genesis`, else that of the home's
+ * genesis.json, else that of the first node that answers. Throws OTHER_NETWORK, or GENESIS_NEEDED if only a node tells
+ * the network and the home cannot remember it.
+ */
+export async function pinWallet<T extends Nodes & { readonly home: string }>(
+  context: T,
+  { wallet, genesis }: GenesisOptions & { readonly wallet: string },
+): Promise<T> {
+  const folder = new WalletFolder(context.home, wallet);
+  const remembered = folder.genesisId();
+  const ofHome = join(context.home, 'genesis.json');
+  const named = genesis ?? remembered ?? (existsSync(ofHome) ? ofHome : undefined);
+  const genesisId = named === undefined ? undefined : genesisIdOf(named);
+  if (remembered !== undefined && genesisId !== remembered) throw folder.otherNetwork(remembered, genesisId!);
+  if (genesisId === undefined) folder.checkWritable();
+  const pin = new NetworkPin(folder.moveHint(), { genesisId, remember: id => folder.remember(id) });
+  const pinned = await pinNodes(context, pin);
+  // A home that cannot be written has no queue either, and the next run is told its network like this one.
+  const fault = genesisId !== undefined && remembered === undefined ? folder.remember(genesisId) : null;
+  if (fault?.code === 'OTHER_NETWORK') throw new FaultError(fault);
+  return pinned;
 }

@@ -1,8 +1,9 @@
 /** The options that all exports of events have. */
 import type { Command } from 'commander';
+import { GENESIS_OPTION, type GenesisOptions } from '../../cli/gateway/genesis-option.ts';
 import { accept, normalizeAddress } from '../../cli/input/parse.ts';
 
-export interface EventOptions {
+export interface EventOptions extends GenesisOptions {
   readonly module?: readonly string[];
   readonly kind?: readonly string[];
   readonly account?: readonly string[];
@@ -34,4 +35,5 @@ export const withEventOptions = (command: Command): Command =>
       'where a new export begins: HEIGHT, HEIGHT:INDEX, or once next (default: block 1)',
       parseFrom,
     )
+    .option(...GENESIS_OPTION)
     .option('--follow', 'keep sending new events, until Ctrl-C');

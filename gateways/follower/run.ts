@@ -1,6 +1,7 @@
 /** Runs an export of events for the command line. */
 import type { Context } from '../../cli/context.ts';
 import { usageError } from '../../cli/fault.ts';
+import { pinExport } from '../../cli/gateway/network.ts';
 import { keepTrying } from '../../cli/ledger/keep-trying.ts';
 import { printable } from '../../cli/output/layout.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
@@ -22,7 +23,7 @@ export interface EventExport {
 /** `to` names the target, without secrets. `anew` says how to begin a new export. */
 export async function runEventExport(
   options: EventOptions,
-  { rpc, output }: Context,
+  context: Context,
   { to, anew }: { readonly to: string; readonly anew: string },
   work: (run: EventExport) => Promise<void>,
 ): Promise<void> {
@@ -32,6 +33,7 @@ export async function runEventExport(
       'a service with --from next and --follow would skip events whenever its cursor is lost',
       'run it once with --from next to create the export, and then with --follow and without --from',
     );
+  const { rpc, output } = await pinExport(context, options, anew);
   const onProgress = progressReporter(output, to, follow);
   const { onRetry } = keepTrying(output);
   let progress = { from: '', isNew: false, height: 0, finalHeight: 0, events: 0 };

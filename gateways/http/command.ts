@@ -1,6 +1,7 @@
 /** `quorate gateway http`. */
 import type { Command } from 'commander';
 import { contextOf } from '../../cli/context.ts';
+import { GENESIS_OPTION } from '../../cli/gateway/genesis-option.ts';
 import { integer } from '../../cli/input/parse.ts';
 import type { ModuleCli } from '../../cli/module-cli.ts';
 import { paragraph } from '../../cli/output/help.ts';
@@ -15,6 +16,7 @@ function register(gateway: Command): void {
     .requiredOption('--auth-home <dir>', 'admit callers by the [auth], [tls] and [rpc] settings in this directory')
     .option('--port <number>', 'the port to listen on; 0 picks a free one', integer(0, 65_535), 7600)
     .option('--host <address>', 'the address to listen on; other machines need TLS', '127.0.0.1')
+    .option(...GENESIS_OPTION)
     .option(...PASSPHRASE_OPTION)
     .addHelpText(
       'after',

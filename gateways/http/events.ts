@@ -104,7 +104,7 @@ async function* messages(
   yield start.id === undefined ? ':\n\n' : `id: ${start.id}\n\n`;
   try {
     const options = { rpc: ledger.rpc, follow: true, signal, retryTimeoutMs: NODE_WAIT_MS };
-    const follower = await Follower.open({ ...options, anew: 'restart the gateway' });
+    const follower = await Follower.open(options);
     let toldAt = performance.now();
     for await (const { events, next } of eventsFrom(follower, start.cursor, filter)) {
       if (events.length === 0 && performance.now() - toldAt < POSITION_INTERVAL_MS) continue;

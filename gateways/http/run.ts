@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import type { Context } from '../../cli/context.ts';
 import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
 import { type AuthSettings, checkHost, loadAuthSettings, openAccess } from '../../cli/gateway/access.ts';
-import { pinNetwork } from '../../cli/gateway/network.ts';
+import type { GenesisOptions } from '../../cli/gateway/genesis-option.ts';
+import { pinWallet } from '../../cli/gateway/network.ts';
 import { ignoreStdoutErrors } from '../../cli/gateway/stdout.ts';
 import { quoted } from '../../cli/output/shell.ts';
 import { createWarningLimit } from '../../cli/output/warnings.ts';
@@ -18,7 +19,7 @@ import { gatewayRoutes } from './routes.ts';
 import { createMetrics } from './server/metrics.ts';
 import { startServer } from './server/server.ts';
 
-export interface RunOptions extends PassphraseOptions {
+export interface RunOptions extends PassphraseOptions, GenesisOptions {
   readonly wallet: string;
   readonly authHome: string;
   readonly port: number;
@@ -50,7 +51,7 @@ export async function runGateway(options: RunOptions, context: Context): Promise
   const settings = safeSettings(options);
   const access = await openAccess(options.authHome, settings, output);
   const wallet = await openSignatory(context, options.wallet, { ...options, timeout: Number.POSITIVE_INFINITY });
-  const nodes = await pinNetwork(context);
+  const nodes = await pinWallet(context, options);
   const mayWarn = createWarningLimit();
   function onFault(error: unknown): void {
     const fault = faultOf(error);

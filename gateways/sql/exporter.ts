@@ -33,10 +33,12 @@ export interface ExportOptions {
   onRetry(fault: Fault): void;
 }
 
+export const ANEW = 'export it into another database or --schema';
+
 export async function exportLedger(options: ExportOptions): Promise<SqlProgress> {
   const { rpc, target, genesis, source, onProgress } = options;
   const genesisId = idOf(genesis);
-  const follower = await Follower.open({ ...options, genesisId, anew: 'export it into another database or --schema' });
+  const follower = await Follower.open({ ...options, genesisId, anew: ANEW });
   const { callOptions } = follower;
   let transactions = 0;
 

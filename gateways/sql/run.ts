@@ -3,16 +3,17 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Context } from '../../cli/context.ts';
 import { usageError } from '../../cli/fault.ts';
+import { pinExport } from '../../cli/gateway/network.ts';
 import { readGenesis } from '../../cli/ledger/chain-info.ts';
 import { keepTrying } from '../../cli/ledger/keep-trying.ts';
 import { printable } from '../../cli/output/layout.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
-import type { Genesis } from '../../ledger/genesis/genesis.ts';
+import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { TABLE_SOURCE, TABLES } from '../../modules/tables.ts';
 import { progressReporter } from '../follower/progress.ts';
 import type { Target } from './database.ts';
-import { exportLedger } from './exporter.ts';
+import { ANEW, exportLedger } from './exporter.ts';
 
 export interface RunOptions {
   readonly to: string;
@@ -23,10 +24,11 @@ export interface RunOptions {
 
 const TO_HINT = 'give sqlite:FILE, or postgres://USER@HOST:PORT/DATABASE';
 
-export async function runExport(options: RunOptions, { rpc, home, output }: Context): Promise<void> {
+export async function runExport(options: RunOptions, context: Context): Promise<void> {
   const { follow = false } = options;
   const target = await targetOf(options);
-  const genesis = genesisOf(options, home);
+  const genesis = genesisOf(options, context.home);
+  const { rpc, output } = await pinExport(context, { genesis: genesisId(genesis) }, ANEW);
   const { onRetry } = keepTrying(output);
   const to = target.name;
   const onProgress = progressReporter(output, to, follow);

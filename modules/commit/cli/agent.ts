@@ -3,6 +3,7 @@ import { type Command, Option } from 'commander';
 import {
   type Context,
   contextOf,
+  GENESIS_OPTION,
   integer,
   PASSPHRASE_OPTION,
   paragraph,
@@ -70,6 +71,7 @@ export function registerAgent(group: Command): void {
     .option('--port <number>', 'for 3pc: the port on which peers reach this agent', integer(1, 65_535))
     .option('--host <address>', 'the address to listen on', '127.0.0.1');
   withListenOptions(agent)
+    .option(...GENESIS_OPTION)
     .option(...PASSPHRASE_OPTION)
     .addHelpText('after', paragraph('It prints a line for each transaction that it finishes. PGPASSWORD is honoured.'))
     .addHelpText('after', '\nExample:\n  quorate commit agent --database postgres://shop@localhost/shop --wallet org0')

@@ -5,6 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import {
   type Context,
   faultLine,
+  type GenesisOptions,
   isForThisHost,
   type ListenOptions,
   type Output,
@@ -19,6 +20,7 @@ import {
   type Listener,
   listen as openPort,
   type Pool,
+  pinWallet,
 } from '../../../cli/module-server.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
@@ -31,7 +33,7 @@ import { postgresParticipant } from '../client/postgres.ts';
 /** A database that has frozen would otherwise keep the connections of the pool for ever. */
 const QUERY_MS = 30_000;
 
-export interface AgentSettings extends PassphraseOptions, Omit<ListenOptions, 'port'> {
+export interface AgentSettings extends PassphraseOptions, GenesisOptions, Omit<ListenOptions, 'port'> {
   readonly database: string;
   readonly wallet: string;
   readonly port?: number;
@@ -54,12 +56,14 @@ function poolAt(url: string, onFault: (fault: Fault) => void): Pool {
   }
 }
 
-export async function runAgent({ home, rpc, output }: Context, settings: AgentSettings, peers: Peers): Promise<void> {
+export async function runAgent(context: Context, settings: AgentSettings, peers: Peers): Promise<void> {
+  const { home, output } = context;
   const { database, port } = settings;
   const wallet = await openSignatory({ home, output }, settings.wallet, {
     ...settings,
     timeout: Number.POSITIVE_INFINITY,
   });
+  const { rpc } = await pinWallet(context, settings);
   const onFault = warningsTo(output);
   const pool = poolAt(database, onFault);
   const participant = postgresParticipant(pool);

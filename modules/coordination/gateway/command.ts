@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import {
   contextOf,
+  GENESIS_OPTION,
   integer,
   type ModuleCli,
   PASSPHRASE_OPTION,
@@ -73,6 +74,7 @@ function register(program: Command): void {
       )
       .option('--keep-revisions <count>', 'compact older history', integer(1, 1_000_000_000), revisions)
       .addOption(OWN_OPTIONS[protocol])
+      .option(...GENESIS_OPTION)
       .option(...PASSPHRASE_OPTION)
       .addHelpText('after', `\nExample:\n  quorate gateway ${protocol} --wallet org0 --namespace ${protocol}-apps`)
       .action(async (options: GatewayOptions, command: Command) => {

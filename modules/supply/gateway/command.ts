@@ -2,6 +2,8 @@ import type { Command } from 'commander';
 import {
   type Context,
   contextOf,
+  GENESIS_OPTION,
+  type GenesisOptions,
   integer,
   isLoopback,
   type ModuleCli,
@@ -19,7 +21,7 @@ import { readLocalContexts } from '../capture/documents/local-contexts.ts';
 import { attributesOption, contextOption, fieldNames, onConflictOption } from '../capture/options.ts';
 import { type AllowedHosts, parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
 
-interface GatewayOptions extends PassphraseOptions {
+interface GatewayOptions extends PassphraseOptions, GenesisOptions {
   readonly wallet: string;
   readonly port: number;
   readonly host: string;
@@ -53,6 +55,7 @@ function registerGateway(supply: Command): void {
       'the only hosts to which webhooks may go, such as erp.example,10.0.0.7:9000',
       parseAllowedHosts,
     )
+    .option(...GENESIS_OPTION)
     .option(...PASSPHRASE_OPTION)
     .addHelpText('after', '\nExample:\n  quorate supply gateway --wallet org0 --passphrase-file org0.passphrase')
     .action((options: GatewayOptions, command: Command) => run(options, contextOf(command)));
@@ -82,5 +85,9 @@ async function run(options: GatewayOptions, context: Context): Promise<void> {
   const wallet = await openSignatory(context, walletName, { ...options, timeout: Number.POSITIVE_INFINITY });
   // Other commands start faster without the server.
   const { serve } = await import('./serve.ts');
-  await serve({ walletName, wallet, port, access, conceal, contexts, onConflict, attributes, allowedHosts }, context);
+  const { genesis } = options;
+  await serve(
+    { walletName, wallet, genesis, port, access, conceal, contexts, onConflict, attributes, allowedHosts },
+    context,
+  );
 }

@@ -1,14 +1,14 @@
 /** Puts the parts of a gateway together, and runs it until it is stopped. */
 
-import { join } from 'node:path';
 import {
   type Context,
   chainInfoFromNode,
+  type GenesisOptions,
   roundRobinClients,
   selectSynced,
   terminationSignal,
 } from '../../../cli/module.ts';
-import { type Access, ignoreStdoutErrors, pinNetwork } from '../../../cli/module-server.ts';
+import { type Access, ignoreStdoutErrors, pinWallet, WalletFolder } from '../../../cli/module-server.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { captureDocuments } from '../capture/capture.ts';
@@ -33,7 +33,7 @@ import { openStore } from './store.ts';
 import type { AllowedHosts } from './subscriptions/allowed-hosts.ts';
 import { startSubscriptions } from './subscriptions/subscriptions.ts';
 
-interface Settings {
+interface Settings extends GenesisOptions {
   readonly walletName: string;
   readonly wallet: Signatory;
   readonly port: number;
@@ -46,10 +46,10 @@ interface Settings {
 }
 
 export async function serve(settings: Settings, given: Context): Promise<void> {
-  const context = await pinNetwork(given);
   const { walletName, wallet, port, access, conceal, contexts, onConflict, allowedHosts } = settings;
+  const context = await pinWallet(given, { wallet: walletName, genesis: settings.genesis });
   const { home, output } = context;
-  const folder = join(home, 'gateway', walletName);
+  const folder = new WalletFolder(home, walletName).path;
   const unlock = await lockFolder(folder);
   const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
   ignoreStdoutErrors();

@@ -5,11 +5,12 @@ import type { Socket } from 'node:net';
 import {
   type Context,
   faultLine,
+  type GenesisOptions,
   openSignatory,
   type PassphraseOptions,
   TERMINATION_SIGNALS,
 } from '../../../../cli/module.ts';
-import { createWarningLimit } from '../../../../cli/module-server.ts';
+import { createWarningLimit, pinWallet } from '../../../../cli/module-server.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import type { Signatory } from '../../../../client/wallet/signing-key.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';
@@ -22,7 +23,7 @@ import { type Namespace, openNamespace } from './namespace.ts';
 
 const STOPPED = 'stopped';
 
-export interface GatewayOptions extends ListenOptions, PassphraseOptions, AccessOptions {
+export interface GatewayOptions extends ListenOptions, PassphraseOptions, AccessOptions, GenesisOptions {
   readonly wallet: string;
   readonly namespace: string;
   readonly lockDelay?: number;
@@ -76,7 +77,8 @@ export async function runGateway(
       showProgress(done);
     };
     const onRecovery = (): void => output.warn('the gateway is up to date again');
-    const rpc = rpcClient({ urls });
+    const { pin } = await pinWallet(context, options);
+    const rpc = rpcClient({ urls, pin });
     const wanted = accessOf(options);
     const namespace = await openNamespace({
       rpc,

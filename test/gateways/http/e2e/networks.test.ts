@@ -1,6 +1,8 @@
+import { copyFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { pinWallet } from '../../../../cli/gateway/network.ts';
 import { nodesAt } from '../../../../cli/ledger/nodes.ts';
 import { nodeHomes } from '../../../../cli/network/directory.ts';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
@@ -12,6 +14,7 @@ import { Follower } from '../../../../gateways/follower/follower.ts';
 import { createLedger } from '../../../../gateways/http/ledger.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { Repository } from '../../../../modules/supply/gateway/queries/repository.ts';
+import { expectRefusal } from '../../../e2e/command-line.ts';
 import { createFundedNetwork, newKey } from '../../../support/funded-network.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
@@ -20,7 +23,7 @@ import { callGateway, payment, planFor, startGateway, tokenFor } from './gateway
 
 const home = temporaryDirectory();
 
-it('keeps to its first network, although another one has the same chain id and funds the wallet', async () => {
+it('keeps to its first network across restarts, although another one has the same chain id and funds the wallet', async () => {
   const key = newKey();
   const account = { keys: [publicKeyOf(key)], roles: ['submit' as const] };
   async function create(name: string) {
@@ -53,8 +56,55 @@ it('keeps to its first network, although another one has the same chain id and f
     expect(json).toMatchObject({ status: 503, code: 'OTHER_NETWORK', final: false });
   await eventually('it is not ready', async () => (await call('/health/ready')).json.code === 'OTHER_NETWORK');
   await expect(epcis.get('events', new URLSearchParams())).rejects.toThrow('OTHER_NETWORK');
+
+  await gateway.kill();
+  const onB = { ...plan, urls: [b.rpcUrl] };
+  const genesisOf = ({ directory }: typeof a): string => join(directory, 'genesis.json');
+  const own = ['--home', plan.home, '--rpc', b.rpcUrl, '--json'];
+  const signing = [...own, '--wallet', plan.wallet, '--passphrase-file', plan.passphraseFile];
+  const commands = [
+    ['gateway', 'http', '--port', '0', '--auth-home', plan.authHome, ...signing],
+    ['gateway', 'http', '--port', '0', '--auth-home', plan.authHome, '--genesis', genesisOf(b), ...signing],
+    ['gateway', 'etcd', '--port', '0', '--namespace', 'apps', ...signing],
+    ['gateway', 'zookeeper', '--port', '0', '--namespace', 'zoo', ...signing],
+    ['supply', 'gateway', '--port', '0', ...signing],
+    ['commit', 'agent', '--database', 'postgres://127.0.0.1:1/none', ...signing],
+    ['export', 'kafka', '--brokers', '127.0.0.1:1', '--topic', 'ledger', '--genesis', genesisOf(a), ...own],
+  ];
+  for (const command of commands) expect(await expectRefusal(command), command.join(' ')).toBe('OTHER_NETWORK');
+
+  // A home of an earlier release remembers nothing, but may have the genesis.
+  const folder = join(plan.home, 'gateway', plan.wallet);
+  rmSync(folder, { recursive: true });
+  copyFileSync(genesisOf(a), join(plan.home, 'genesis.json'));
+  await expect(startGateway(onB)).rejects.toThrow(/OTHER_NETWORK.*--genesis/);
   const untouched = await rpcClient({ urls: [b.rpcUrl] }).call('account_get', { address: plannedAddress(account) });
   expect(unwrap(untouched).balances[0]!.amount).toBe('100');
+
+  await (await startGateway(onB, '--genesis', genesisOf(b))).kill();
+  await (await startGateway(onB)).kill();
+});
+
+it('remembers the network of a node that answers only later, and demands the genesis if it cannot', async () => {
+  const [first, second] = ['aa'.repeat(32), 'bb'.repeat(32)];
+  let genesisId: string | null = null;
+  const node = await startStubServer(() =>
+    genesisId === null ? { error: { code: -32601, message: 'not yet' } } : { result: { genesisId } },
+  );
+  onTestFinished(() => node.close());
+  const start = (wallet: string, genesis?: string) => pinWallet({ ...nodesAt([node.url]), home }, { wallet, genesis });
+  const [one, other] = [await start('late'), await start('late')];
+  genesisId = first;
+  unwrap(await one.rpc.call('chain_getStatus', {}));
+  genesisId = second;
+  expect(await other.rpc.call('chain_getStatus', {})).toMatchObject({ error: { code: 'OTHER_NETWORK' } });
+  await expect(start('late')).rejects.toMatchObject({ code: 'OTHER_NETWORK' });
+
+  // Unlike permissions, a link to nowhere stops root too.
+  symlinkSync(join(home, 'nowhere', 'folder'), join(home, 'gateway', 'unwritable'));
+  await expect(start('unwritable')).rejects.toMatchObject({ code: 'GENESIS_NEEDED' });
+  await expect(start('unwritable', first)).rejects.toMatchObject({ code: 'OTHER_NETWORK' });
+  await start('unwritable', second);
 });
 
 it('sends no transaction to a node of another network', async () => {
