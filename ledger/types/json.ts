@@ -53,6 +53,8 @@ const NUMBER = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?/y;
 /** Characters of a string that stand for themselves. Unlike the other controls, RFC 8259 allows DEL and those of C1. */
 const PLAIN = /[\x20\x21\x23-\x5b\x5d-\uffff]*/y;
 const HEX4 = /[0-9a-fA-F]{4}/y;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 
 /** Returns whether a character code is white space in JSON. */
 export const isSpace = (code: number): boolean => code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
@@ -140,30 +142,36 @@ class Parser {
 
   /** Parses the rest of a string after its opening quote. */
   private string(): string {
-    let value = '';
-    for (;;) {
-      value += this.plain();
-      const next = this.text[this.offset++];
-      if (next === '"') break;
-      if (next !== '\\') this.fail('string with a control character or without an end');
-      value += this.escape();
-    }
-    return value.isWellFormed() ? value : this.fail('lone surrogate');
-  }
-
-  /** Parses unescaped characters. */
-  private plain(): string {
     const start = this.offset;
     PLAIN.lastIndex = start;
     // Unlike `exec`, this allocates nothing.
     if (PLAIN.test(this.text)) this.offset = PLAIN.lastIndex;
-    return this.text.slice(start, this.offset);
+    const isPlain = this.text.charCodeAt(this.offset) === QUOTE;
+    this.skipString();
+    // To append each of millions of escapes would take seconds.
+    const value: string = isPlain
+      ? this.text.slice(start, this.offset - 1)
+      : JSON.parse(this.text.slice(start - 1, this.offset));
+    return value.isWellFormed() ? value : this.fail('lone surrogate');
   }
 
-  private escape(): string {
+  /** Checks the rest of a string, and moves past its closing quote. */
+  private skipString(): void {
+    for (;;) {
+      const code = this.text.charCodeAt(this.offset++);
+      if (code === QUOTE) return;
+      if (code === BACKSLASH) this.skipEscape();
+      else if (!(code >= 0x20)) this.fail('string with a control character or without an end');
+    }
+  }
+
+  private skipEscape(): void {
     const letter = this.text[this.offset++] ?? '';
-    if (letter !== 'u') return ESCAPES.get(letter) ?? this.fail('unknown escape');
-    return String.fromCharCode(Number.parseInt(this.match(HEX4) ?? this.fail('bad \\u escape'), 16));
+    if (ESCAPES.has(letter)) return;
+    if (letter !== 'u') this.fail('unknown escape');
+    HEX4.lastIndex = this.offset;
+    if (!HEX4.test(this.text)) this.fail('bad \\u escape');
+    this.offset += 4;
   }
 }
 
