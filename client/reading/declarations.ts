@@ -1,8 +1,11 @@
 /** Asks a node what the versions of an installed module declare. Only nodes run bundles. */
+import { activeModules } from '../../ledger/system/validators/module-change.ts';
 import { type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import { BoundedMap } from '../../ledger/types/support/bounded-map.ts';
 import type { Methods, ModuleDeclarations, ModuleVersion } from '../api.ts';
 import type { AskNode } from '../module-tables.ts';
 import { kindsIn } from './event-filter.ts';
+import { decodeEntry } from './state-reader.ts';
 
 type KnownModule = Methods['module_get']['result'];
 
@@ -17,15 +20,40 @@ export async function findModule(call: AskNode, name: string): Promise<Result<Kn
   return !found.ok && ['NOT_FOUND', 'METHOD_NOT_FOUND'].includes(found.error.code) ? ok(null) : found;
 }
 
-async function declarationsOf(
+/** As many as a module can have versions. */
+const REMEMBERED_MAX = 1_000;
+/** By the hash of the bundle. A caller that keeps its function fetches each bundle once. */
+const remembered = new WeakMap<AskNode, Map<string, ModuleDeclarations>>();
+
+async function declaredBy(call: AskNode, hash: string): Promise<Result<ModuleDeclarations | null, Fault>> {
+  const known = remembered.get(call) ?? new BoundedMap<string, ModuleDeclarations>(REMEMBERED_MAX);
+  remembered.set(call, known);
+  if (known.has(hash)) return ok(known.get(hash)!);
+  const found = await call('module_getBundle', { hash });
+  if (!found.ok) return found.error.code === 'MODULE_NOT_INSTALLED' ? ok(null) : found;
+  known.set(hash, found.value.declarations);
+  return ok(found.value.declarations);
+}
+
+const declarationsOf = async (
   call: AskNode,
   { active, declarations }: KnownModule,
   { hash }: ModuleVersion,
+): Promise<Result<ModuleDeclarations | null, Fault>> =>
+  hash === active?.hash ? ok(declarations) : declaredBy(call, hash);
+
+/**
+ * Those of the version that the next block runs, at a cost that does not grow with the earlier ones. Null if there is
+ * none, or the node lacks it.
+ */
+export async function runningDeclarations(
+  call: AskNode,
+  name: string,
 ): Promise<Result<ModuleDeclarations | null, Fault>> {
-  if (hash === active?.hash) return ok(declarations);
-  const found = await call('module_getBundle', { hash });
-  if (found.ok) return ok(found.value.declarations);
-  return found.error.code === 'MODULE_NOT_INSTALLED' ? ok(null) : found;
+  const stored = await call('state_get', { key: activeModules.path() });
+  if (!stored.ok) return stored;
+  const running = decodeEntry(activeModules, stored.value.value)?.find(each => each.name === name);
+  return running === undefined ? ok(null) : declaredBy(call, running.hash);
 }
 
 /** For displays: those of the version that has run a block, or of the newest. Null if the node does not tell. */

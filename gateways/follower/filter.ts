@@ -2,7 +2,7 @@
 
 import type { ReceiptEvent } from '../../client/api.ts';
 import type { AskNode } from '../../client/module-tables.ts';
-import { fetchKinds, findModule } from '../../client/reading/declarations.ts';
+import { fetchKinds, findModule, runningDeclarations } from '../../client/reading/declarations.ts';
 import { eventKindsOf, namesIn, spellingsOf } from '../../client/reading/event-filter.ts';
 import { isModuleName } from '../../ledger/module/installed.ts';
 import { isAddress } from '../../ledger/types/address.ts';
@@ -35,10 +35,18 @@ type InstalledKinds = ReadonlyMap<string, readonly string[] | null>;
 
 /** Like {@link eventFilter}, and asks a node about modules that are not built in. Throws the faults of those calls. */
 export async function fetchEventFilter(call: AskNode, given: Given): Promise<Result<EventFilter, Fault>> {
-  const installed = new Map<string, readonly string[] | null>();
   // In the order in which they are checked.
-  const named = [...sorted(given.modules), ...sorted(given.kinds).map(moduleOf)];
-  for (const name of new Set(named.filter(isModuleName))) {
+  const named = new Set([...sorted(given.modules), ...sorted(given.kinds).map(moduleOf)].filter(isModuleName));
+  const installed = new Map<string, readonly string[] | null>();
+  // Most filters name what runs now, and need no earlier version.
+  for (const name of named) {
+    const running = unwrap(await runningDeclarations(call, name));
+    if (running === null) break;
+    installed.set(name, Object.keys(running.events));
+  }
+  const ofRunning = eventFilter(given, installed);
+  if (ofRunning.ok) return ofRunning;
+  for (const name of named) {
     const module = unwrap(await findModule(call, name));
     // The filter is refused for it, so a request cannot make a call for each of any number of names.
     if (module === null) break;

@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import type { Nodes } from '../../cli/ledger/nodes.ts';
 import type { ChainStatus, MethodName, Methods } from '../../client/api.ts';
+import type { AskNode } from '../../client/module-tables.ts';
 import { CONSISTENCIES, type Consistency } from '../../client/rpc/consistency.ts';
 import { type Rpc, readingLocally } from '../../client/rpc/rpc.ts';
 import { type Fault, type Result, unwrap } from '../../ledger/types/errors.ts';
@@ -33,6 +34,8 @@ export interface Ledger {
     params: Methods[M]['params'],
     recency: Recency,
   ): Promise<Result<Methods[M]['result'], Fault>>;
+  /** `read` with the default recency. Declarations of modules are remembered for this function. */
+  readonly ask: AskNode;
   /** For several calls in a row: returns a client that takes no answer older than `read` would. */
   catchUp(recency: Recency): Promise<Rpc>;
 }
@@ -80,5 +83,5 @@ export function createLedger({ rpc }: Nodes): Ledger {
     unwrap(await read('chain_getStatus', {}, recency));
     return recency.consistency === 'local' ? readingOldState(rpc, recency) : rpc;
   }
-  return { rpc, status, read, catchUp };
+  return { rpc, status, read, ask: (method, params) => read(method, params, {}), catchUp };
 }

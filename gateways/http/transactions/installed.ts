@@ -1,5 +1,6 @@
 /** Operations of installed modules. Their types can change between the retries of a request. */
-import { findModule } from '../../../client/reading/declarations.ts';
+import type { ModuleDeclarations } from '../../../client/api.ts';
+import { findModule, runningDeclarations } from '../../../client/reading/declarations.ts';
 import { moduleNameOf } from '../../../ledger/module/installed.ts';
 import { type Bytes, compareText, utf8 } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
@@ -27,23 +28,33 @@ export const unknownKind = (kind: string, pointer: string, kinds: readonly strin
 
 type Encode = (kind: string, payload: unknown, pointer: string) => Promise<Operation>;
 
+/** Throws why the gateway cannot encode operations of a module, unless the module runs by now. */
+async function explainAbsence(
+  { ask }: Ledger,
+  kind: string,
+  pointer: string,
+  builtIn: readonly string[],
+): Promise<ModuleDeclarations> {
+  const module = unwrap(await findModule(ask, moduleNameOf(kind)));
+  if (module === null) throw unknownKind(kind, pointer, builtIn);
+  const { name, active, scheduled, declarations } = module;
+  if (active === null)
+    throw invalidAt(
+      `${pointer}/kind`,
+      `is of a module that runs only from height ${scheduled!.from} on`,
+      'send it then',
+    );
+  if (declarations === null)
+    throw refusal(fault('BUSY', `the node lacks the module ${name}`, { hint: 'send the same again later' }));
+  return declarations;
+}
+
 /** For one request: it asks once for each module what runs now. `builtIn` are the kinds that a typing error may mean. */
 export function installedEncoder(ledger: Ledger, builtIn: readonly string[]): Encode {
-  const modules = new Map<string, ReturnType<typeof findModule>>();
-  const ask = (name: string): ReturnType<typeof findModule> =>
-    findModule((method, params) => ledger.read(method, params, {}), name);
+  const modules = new Map<string, ReturnType<typeof runningDeclarations>>();
   return async (kind, payload, pointer) => {
-    const module = unwrap(await modules.getOrInsertComputed(moduleNameOf(kind), ask));
-    if (module === null) throw unknownKind(kind, pointer, builtIn);
-    const { name, active, scheduled, declarations } = module;
-    if (active === null)
-      throw invalidAt(
-        `${pointer}/kind`,
-        `is of a module that runs only from height ${scheduled!.from} on`,
-        'send it then',
-      );
-    if (declarations === null)
-      throw refusal(fault('BUSY', `the node lacks the module ${name}`, { hint: 'send the same again later' }));
+    const running = modules.getOrInsertComputed(moduleNameOf(kind), name => runningDeclarations(ledger.ask, name));
+    const declarations = unwrap(await running) ?? (await explainAbsence(ledger, kind, pointer, builtIn));
     const declared = declarations.operations.find(each => each.kind === kind);
     const kinds = declarations.operations.map(each => each.kind);
     if (declared === undefined) throw unknownKind(kind, pointer, kinds);

@@ -1,9 +1,10 @@
 /** Nodes tell each other which bundles they have, so that a vote can show it. Only what a peer says of itself is known. */
+import { statSync } from 'node:fs';
 import { type Bytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
 import type { Hash, PublicKey } from '../../../ledger/types/ids.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Service, ServicePorts } from '../../../node/module.ts';
-import { findInstalled, readInstalled } from '../bundle/folder.ts';
+import { bundleFile, findInstalled, readInstalled } from '../bundle/folder.ts';
 import type { LoadedModule } from '../realm/load.ts';
 
 const ANSWER_TIMEOUT_MS = 3_000;
@@ -28,7 +29,19 @@ function unlessBroken<T>(read: () => T | null): T | null {
 }
 
 export function startInstallations({ home, request }: ServicePorts): Installations {
-  const has = (hash: Hash): boolean => unlessBroken(() => readInstalled(home, hash)) !== null;
+  /** A file is hashed again only when it has changed. Only an operator adds to these. */
+  const checked = new Map<Hash, string>();
+
+  function isIntact(hash: Hash): boolean {
+    const file = statSync(bundleFile(home, hash), { bigint: true, throwIfNoEntry: false });
+    if (file === undefined) return false;
+    const stamp = `${file.ino} ${file.size} ${file.mtimeNs} ${file.ctimeNs}`;
+    if (checked.get(hash) !== stamp && readInstalled(home, hash) === null) return false;
+    checked.set(hash, stamp);
+    return true;
+  }
+
+  const has = (hash: Hash): boolean => unlessBroken(() => isIntact(hash)) ?? false;
   return {
     find: hash => unlessBroken(() => findInstalled(home, hash)),
     has,
