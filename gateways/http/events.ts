@@ -16,12 +16,13 @@ import {
   timeText,
   transactionIdText,
 } from '../../node/rpc/schemas.ts';
-import { cursorAfterEvent, eventsFrom, idAfterBlock } from '../follower/events.ts';
+import { type CloudEvent, cursorAfterEvent, eventsFrom, idAfterBlock } from '../follower/events.ts';
 import { type EventFilter, fetchEventFilter } from '../follower/filter.ts';
 import { type Cursor, checkContinues, cursorAfter, Follower } from '../follower/follower.ts';
 import { splitList } from '../follower/options.ts';
 import type { Ledger } from './ledger.ts';
-import { invalidParameter, problemJson, problemOf, refusal } from './server/problem.ts';
+import { EVENT_STREAM, positionMessage, problemMessage } from './server/event-stream.ts';
+import { invalidParameter, problemOf, refusal } from './server/problem.ts';
 import { type Route, route } from './server/route.ts';
 
 /** Each reads every block for itself, and holds one of the client's 256 long polls. */
@@ -31,6 +32,8 @@ const NODE_WAIT_MS = 30_000;
 /** How often a stream in which nothing matches tells how far it has read. */
 const POSITION_INTERVAL_MS = 5_000;
 const BLOCK_WAIT_MS = 2_000;
+/** The events of a whole block could exceed the length of a string. */
+const EVENTS_PER_WRITE = 256;
 
 const cloudEvent = named(
   'CloudEvent',
@@ -57,7 +60,7 @@ const cloudEvent = named(
 
 interface Start {
   readonly cursor: Cursor;
-  /** Is set if the same request would later begin elsewhere. */
+  /** Is missing if the same request would begin there again. */
   readonly id?: string;
 }
 
@@ -83,7 +86,7 @@ async function startOf(ledger: Ledger, lastId: string | undefined, from: number 
     if (cursor === null) throw invalidParameter('Last-Event-ID', 'is no id of an event');
     if (cursor.height > (await blockAt()).header.height) await awaitBlock(ledger, cursor.height);
     checkContinues(cursor, await blockAt(cursor.height));
-    return { cursor };
+    return { cursor, id: lastId };
   }
   const newest = await blockAt();
   if (from === undefined) return { cursor: cursorAfter(newest), id: idAfterBlock(cursorAfter(newest)) };
@@ -94,26 +97,30 @@ async function startOf(ledger: Ledger, lastId: string | undefined, from: number 
   return { cursor: { height: from, index: 0, lastBlock: null } };
 }
 
-/** A message with nothing but an id moves the position of a client, and is no event to it. */
+const eventMessage = (event: CloudEvent): string => `id: ${event.id}\ndata: ${JSON.stringify(event)}\n\n`;
+
 async function* messages(
   ledger: Ledger,
   start: Start,
   filter: EventFilter,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
-  yield start.id === undefined ? ':\n\n' : `id: ${start.id}\n\n`;
+  yield positionMessage(start.id);
   try {
-    const options = { rpc: ledger.rpc, follow: true, signal, retryTimeoutMs: NODE_WAIT_MS };
-    const follower = await Follower.open(options);
+    const follower = await Follower.open({ rpc: ledger.rpc, follow: true, signal, retryTimeoutMs: NODE_WAIT_MS });
     let toldAt = performance.now();
     for await (const { events, next } of eventsFrom(follower, start.cursor, filter)) {
       if (events.length === 0 && performance.now() - toldAt < POSITION_INTERVAL_MS) continue;
       toldAt = performance.now();
-      const text = events.map(event => `id: ${event.id}\ndata: ${JSON.stringify(event)}\n\n`).join('');
-      yield text || `id: ${idAfterBlock(next)}\n\n`;
+      if (events.length === 0) yield positionMessage(idAfterBlock(next));
+      for (let at = 0; at < events.length; at += EVENTS_PER_WRITE)
+        yield events
+          .slice(at, at + EVENTS_PER_WRITE)
+          .map(eventMessage)
+          .join('');
     }
   } catch (error) {
-    if (!signal.aborted) yield `event: problem\ndata: ${JSON.stringify(problemJson(problemOf(error)))}\n\n`;
+    if (!signal.aborted) yield problemMessage(problemOf(error));
   }
 }
 
@@ -131,6 +138,8 @@ export function eventRoute(ledger: Ledger): Route {
     notes: [
       'The `data` of each message is a `CloudEvent`. A message without `data` only tells the position in its `id`. ' +
         'A message of the type `problem` ends the stream: connect again with the last id.',
+      'With `Accept: text/event-stream`, as an `EventSource` sends it, a status of 429 or from 500 on comes as such a ' +
+        'message too, with the status 200.',
       'Separate several values with commas, or repeat the parameter. An event must match one value of each parameter.',
     ],
     needs: 'read',
@@ -143,7 +152,7 @@ export function eventRoute(ledger: Ledger): Route {
       ),
     },
     headers: { 'Last-Event-ID': 'The stream goes on after this id, whatever `from` says. It works on every gateway.' },
-    answers: { 200: { description: 'A stream of these.', type: 'text/event-stream', schema: cloudEvent } },
+    answers: { 200: { description: 'A stream of these.', type: EVENT_STREAM, schema: cloudEvent } },
     errors: ['PRUNED', 'OTHER_HISTORY', 'TOO_MANY_SUBSCRIPTIONS'],
     async answer({ params, header, signal }) {
       const conditions = {
@@ -151,7 +160,7 @@ export function eventRoute(ledger: Ledger): Route {
         kinds: listed(params.kind),
         accounts: listed(params.account),
       };
-      const filter = unwrap(await fetchEventFilter((method, given) => ledger.read(method, given, {}), conditions));
+      const filter = unwrap(await fetchEventFilter(ledger.ask, conditions));
       const start = await startOf(ledger, header('last-event-id'), params.from);
       for (const each of open) if (each.aborted) open.delete(each);
       if (open.size >= STREAMS_MAX)

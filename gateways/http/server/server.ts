@@ -11,6 +11,7 @@ import { isKindScope, kindFault, type Scope, scopeFault } from '../../../node/rp
 import { createScheduler, discardBody, isPipelined } from '../../../node/rpc/http/plain-server.ts';
 import { createQuotas, type Quota, type QuotaOptions } from '../../../node/rpc/http/quota.ts';
 import { JSON_HEADERS } from '../../../node/rpc/http/response.ts';
+import { EVENT_STREAM, positionMessage, problemMessage } from './event-stream.ts';
 import { checked, parseIdempotencyKey, parseParams } from './input.ts';
 import { parseBody } from './json-body.ts';
 import type { Metrics } from './metrics.ts';
@@ -26,7 +27,7 @@ const READMISSION_MS = 1_000;
 
 /** Proxies close a connection that is silent for long. */
 const HEARTBEAT_MS = 15_000;
-const STREAM_HEADERS = { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' };
+const STREAM_HEADERS = { 'content-type': EVENT_STREAM, 'x-accel-buffering': 'no' };
 
 export interface ServerOptions {
   readonly access: Access;
@@ -85,6 +86,17 @@ const problemAnswer = (problem: Problem): Answer => ({
   text: JSON.stringify(problemJson(problem)),
 });
 
+/**
+ * An EventSource gives up for good at any status but 200, and connects again after a stream that has ended. So it gets
+ * a problem that may pass as such a stream.
+ */
+function failureAnswer({ headers }: IncomingMessage, isStream: boolean, problem: Problem): Answer {
+  const mayPass = problem.status === 429 || problem.status >= 500;
+  if (!isStream || !mayPass || !headers.accept?.includes(EVENT_STREAM)) return problemAnswer(problem);
+  const text = positionMessage(headers['last-event-id']?.toString()) + problemMessage(problem);
+  return { type: EVENT_STREAM, text };
+}
+
 export async function startServer(routes: readonly Route[], options: ServerOptions): Promise<RunningGateway> {
   const { access, metrics, onFault } = options;
   const scheduler = createScheduler();
@@ -140,14 +152,16 @@ export async function startServer(routes: readonly Route[], options: ServerOptio
     return answer;
   }
 
-  async function respond(reply: FastifyReply, id: string, answering: Promise<Answer>): Promise<void> {
+  async function respond(reply: FastifyReply, route: Route | null, answering: Promise<Answer>): Promise<void> {
     const began = performance.now();
+    let failedWith: number | undefined;
     const answer = await answering.catch(error => {
       const problem = problemOf(error);
+      failedWith = problem.status;
       if (problem.status >= 500 && !reply.raw.destroyed) onFault(error);
-      return problemAnswer(problem);
+      return failureAnswer(reply.request.raw, route?.answers[200]?.type === EVENT_STREAM, problem);
     });
-    metrics.answered(id, answer.status ?? 200, performance.now() - began);
+    metrics.answered(route?.id ?? 'none', failedWith ?? answer.status ?? 200, performance.now() - began);
     send(reply, answer);
   }
 
@@ -164,8 +178,10 @@ export async function startServer(routes: readonly Route[], options: ServerOptio
   }
 
   const refuse = (request: FastifyRequest, reply: FastifyReply): void =>
-    void respond(reply, 'none', noRoute(request, reply));
+    void respond(reply, null, noRoute(request, reply));
   const appOptions = {
+    // That answer of the framework would end an EventSource. The connection is closed anyway.
+    return503OnClosing: false,
     frameworkErrors: (_: Error, request: FastifyRequest, reply: FastifyReply) => refuse(request, reply),
   };
   const app = createGatewayApp(access, scheduler, appOptions, { requestTimeout: REQUEST_MS });
@@ -174,7 +190,7 @@ export async function startServer(routes: readonly Route[], options: ServerOptio
     app.route({
       method: route.method,
       url: route.path.replace(/\{(\w+)\}/g, ':$1'),
-      handler: (request, reply) => void respond(reply, route.id, answerTo(route, request, reply)),
+      handler: (request, reply) => void respond(reply, route, answerTo(route, request, reply)),
     });
   return listenAt(app, access, options.port);
 }
