@@ -1,7 +1,7 @@
 /** The part of module.ts for gateways and agents. Import it only from code that a command loads on demand. */
 
 export { checkSameBlock, checkSameNetwork, Follower } from '../gateways/follower/follower.ts';
-export { NotTaken, postWebhook, WEBHOOK_BACKOFF } from '../gateways/webhook/post.ts';
+export { CONTENT_TOO_LARGE, NotTaken, postWebhook, WEBHOOK_BACKOFF } from '../gateways/webhook/post.ts';
 export { httpStatus } from '../node/errors.ts';
 export { challengeOf } from '../node/rpc/auth/bearer.ts';
 export { type Scope, scopeFault } from '../node/rpc/auth/scopes.ts';

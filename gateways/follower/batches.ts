@@ -1,48 +1,71 @@
 /** Copies blocks in batches into a target that stores its cursor with each, and begins there again after an outage. */
 import { RETRY_TIMEOUT_MS } from '../../client/rpc/rpc.ts';
-import { pause } from '../../client/rpc/timer.ts';
+import { backoffMs, pause } from '../../client/rpc/timer.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Cursor, FinalBlock, Follower } from './follower.ts';
+import { Pace } from './pace.ts';
 
-export interface BlockBatch {
+export interface PartBatch<Part> {
   /** About the memory that it takes. */
   readonly bytes: number;
-  add(block: FinalBlock): void;
+  add(part: Part): void;
 }
 
-export interface Batches<B extends BlockBatch> {
+export interface Batches<Part, B extends PartBatch<Part>> {
+  /** A batch can end after each part. A block has at least one. */
+  partsOf(block: FinalBlock): readonly Part[];
   readonly first: B;
   after(batch: B): B;
   commit(batch: B): Promise<void>;
+  readonly pace: Pace;
 }
 
-/** Bounds the memory, but for one block. Larger batches are hardly faster. */
-const BYTES_MAX = 4 * 1024 * 1024;
 /** How long a batch waits for more while the export catches up. */
 const AGE_MS_MAX = 1_000;
 const RECONNECT_MS = 500;
+/** An attempt to connect costs the nodes nothing. */
+const RECONNECT_MS_MAX = 4_000;
 
 /** The next batch is read while one is written. */
-export async function copyInBatches<B extends BlockBatch>(
+export async function copyInBatches<Part, B extends PartBatch<Part>>(
   follower: Follower,
   from: Cursor,
-  { first, after, commit }: Batches<B>,
+  { partsOf, first, after, commit, pace }: Batches<Part, B>,
 ): Promise<void> {
   // A failed write ends the reading, which may be waiting for a block.
   const failed = new AbortController();
   let writing = Promise.resolve();
   let batch = first;
   let dueAt = performance.now() + AGE_MS_MAX;
+
+  async function write(full: B): Promise<void> {
+    const { bytes } = full;
+    const began = performance.now();
+    try {
+      await commit(full);
+      pace.committed(bytes, performance.now() - began);
+    } catch (error) {
+      pace.failed(bytes);
+      failed.abort(error);
+    }
+  }
+
+  async function beginNext(): Promise<void> {
+    await writing;
+    failed.signal.throwIfAborted();
+    writing = write(batch);
+    batch = after(batch);
+    dueAt = performance.now() + AGE_MS_MAX;
+  }
+
   try {
     for await (const block of follower.blocks(from, failed.signal)) {
-      batch.add(block);
-      const isDue = batch.bytes >= BYTES_MAX || performance.now() >= dueAt;
-      if (block.header.height < follower.finalHeight && !isDue) continue;
-      await writing;
-      failed.signal.throwIfAborted();
-      writing = commit(batch).catch(error => failed.abort(error));
-      batch = after(batch);
-      dueAt = performance.now() + AGE_MS_MAX;
+      for (const [i, part] of partsOf(block).entries()) {
+        if (i > 0 && batch.bytes >= pace.bytes) await beginNext();
+        batch.add(part);
+      }
+      const isDue = batch.bytes >= pace.bytes || performance.now() >= dueAt;
+      if (isDue || block.header.height >= follower.finalHeight) await beginNext();
     }
   } catch (error) {
     if (!failed.signal.aborted) throw error;
@@ -59,20 +82,24 @@ export async function copyInBatches<B extends BlockBatch>(
 export async function reconnecting<C extends { close(): Promise<void> }, T>(
   { follows, callOptions: { signal, onRetry } }: Follower,
   { connect, outage }: { connect(): Promise<C>; readonly outage: string },
-  copy: (connection: C) => Promise<T>,
+  copy: (connection: C, pace: Pace) => Promise<T>,
 ): Promise<T> {
+  const pace = new Pace();
   let givesUpAt = follows ? Number.POSITIVE_INFINITY : performance.now() + RETRY_TIMEOUT_MS;
-  for (; ; await pause(RECONNECT_MS, signal)) {
+  for (let refusals = 0; ;) {
     let connection: C | undefined;
     try {
       connection = await connect();
       givesUpAt = Number.POSITIVE_INFINITY;
-      return await copy(connection);
+      refusals = 0;
+      return await copy(connection, pace);
     } catch (error) {
-      if (!(error instanceof FaultError) || error.code !== outage || performance.now() > givesUpAt) throw error;
+      if (!(error instanceof FaultError) || error.code !== outage || performance.now() >= givesUpAt) throw error;
       onRetry?.(error);
     } finally {
       await connection?.close();
     }
+    const pauseMs = connection ? pace.nextPauseMs() : backoffMs(refusals++, RECONNECT_MS, RECONNECT_MS_MAX);
+    await pause(Math.min(pauseMs, Math.max(0, givesUpAt - performance.now())), signal);
   }
 }

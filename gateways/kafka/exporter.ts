@@ -5,10 +5,11 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { type BlockBatch, copyInBatches, reconnecting } from '../follower/batches.ts';
+import { copyInBatches, type PartBatch, reconnecting } from '../follower/batches.ts';
 import { type Checkpoint, firstCheckpoint, parseCheckpoint } from '../follower/checkpoint.ts';
-import { CLOUD_EVENT_TYPE, eventsIn } from '../follower/events.ts';
+import { CLOUD_EVENT_TYPE, type CloudEvent, cursorAfterEvent, eventsIn } from '../follower/events.ts';
 import { type Cursor, cursorAfter, type FinalBlock } from '../follower/follower.ts';
+import type { Pace } from '../follower/pace.ts';
 import type { EventExport } from '../follower/run.ts';
 import { type Cluster, type KafkaRecord, type Topic, UNAVAILABLE } from './port.ts';
 
@@ -24,27 +25,35 @@ interface Stored {
   readonly runId: string | undefined;
 }
 
-class Batch implements BlockBatch {
+interface Part {
+  /** Null for a block in which nothing matches. */
+  readonly event: CloudEvent | null;
+  readonly next: Cursor;
+}
+
+class Batch implements PartBatch<Part> {
   readonly records: KafkaRecord[] = [];
   bytes = 0;
   next: Cursor;
-  readonly #export: EventExport;
 
-  constructor(eventExport: EventExport, next: Cursor) {
-    this.#export = eventExport;
+  constructor(next: Cursor) {
     this.next = next;
   }
 
-  add(block: FinalBlock): void {
-    const { follower, selection } = this.#export;
-    for (const event of eventsIn(block, follower.genesisId, selection.filter, this.next)) {
-      const value = JSON.stringify(event);
-      // No two have the same key, so compaction drops none.
-      this.records.push({ key: event.id, value, headers: EVENT_HEADERS });
-      this.bytes += value.length;
-    }
-    this.next = cursorAfter(block);
+  add({ event, next }: Part): void {
+    this.next = next;
+    if (event === null) return;
+    const value = JSON.stringify(event);
+    // No two have the same key, so compaction drops none.
+    this.records.push({ key: event.id, value, headers: EVENT_HEADERS });
+    this.bytes += value.length;
   }
+}
+
+function partsOf({ follower, selection }: EventExport, block: FinalBlock, from: Cursor): Part[] {
+  const events = eventsIn(block, follower.genesisId, selection.filter, from);
+  const last = { event: events.pop() ?? null, next: cursorAfter(block) };
+  return [...events.map(event => ({ event, next: cursorAfterEvent(event.id)! })), last];
 }
 
 export function exportToKafka(eventExport: EventExport, name: string, connect: () => Promise<Cluster>): Promise<void> {
@@ -86,7 +95,7 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
     };
   }
 
-  async function copyTo(cluster: Cluster): Promise<void> {
+  async function copyTo(cluster: Cluster, pace: Pace): Promise<void> {
     const { events, cursors } = await openTopics(cluster);
     const transact = await cluster.fence(`quorate-export-${name}`);
     const { committed, isInDoubt } = await cluster.lastRecord(cursors);
@@ -117,15 +126,16 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
       await confirm(batch.next);
     }
 
-    const batchAt = (next: Cursor): Batch => new Batch(eventExport, next);
     // This tells the replaced run to end. And a topic never has events, even aborted ones, before it has a cursor.
-    if (stored?.runId !== runId) await write(batchAt(checkpoint.next));
+    if (stored?.runId !== runId) await write(new Batch(checkpoint.next));
     hasBegun = true;
     await confirm(checkpoint.next);
     await copyInBatches(follower, checkpoint.next, {
-      first: batchAt(checkpoint.next),
-      after: ({ next }) => batchAt(next),
+      partsOf: block => partsOf(eventExport, block, checkpoint.next),
+      first: new Batch(checkpoint.next),
+      after: ({ next }) => new Batch(next),
       commit,
+      pace,
     });
   }
 

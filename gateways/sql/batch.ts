@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AskNode, Recorded, Table } from '../../client/module-tables.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import type { BlockBatch } from '../follower/batches.ts';
+import type { PartBatch } from '../follower/batches.ts';
 import { checkContinues, type FinalBlock } from '../follower/follower.ts';
 import { type Cursor, type Cursors, readCursors, writeCursors } from './cursors.ts';
 import { type Database, UNAVAILABLE } from './database.ts';
@@ -12,7 +12,7 @@ import { PendingRows } from './pending-rows.ts';
 /** About the memory of an event that waits to be looked up. */
 const EVENT_BYTES = 500;
 
-export class Batch implements BlockBatch {
+export class Batch implements PartBatch<FinalBlock> {
   /** As they are after its blocks. */
   readonly cursors: Map<string, Cursor>;
   transactions = 0;
@@ -62,10 +62,11 @@ export class Batch implements BlockBatch {
     for (const [table, recorded] of this.#wanted) await table.lookUp!.fill(this.#rows.get(table)!, recorded, call);
   }
 
-  write(db: Database): Promise<void> {
+  /** A block is never divided among transactions, but its rows are among statements of about `statementBytes`. */
+  write(db: Database, statementBytes: number): Promise<void> {
     return db.transaction(async () => {
       if (!isDeepStrictEqual(await readCursors(db, [...this.#rows.keys()]), this.#before)) throw overtaken();
-      for (const rows of this.#rows.values()) await rows.write(db);
+      for (const rows of this.#rows.values()) await rows.write(db, statementBytes);
       await writeCursors(db, this.cursors);
     });
   }

@@ -6,6 +6,7 @@ import { type Genesis, genesisId as idOf } from '../../ledger/genesis/genesis.ts
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { copyInBatches, reconnecting } from '../follower/batches.ts';
 import { Follower } from '../follower/follower.ts';
+import type { Pace } from '../follower/pace.ts';
 import type { Progress } from '../follower/progress.ts';
 import { Batch } from './batch.ts';
 import { heightOf } from './cursors.ts';
@@ -42,7 +43,7 @@ export async function exportLedger(options: ExportOptions): Promise<SqlProgress>
   const { callOptions } = follower;
   let transactions = 0;
 
-  async function copyWithPresentTables(db: Database): Promise<SqlProgress> {
+  async function copyWithPresentTables(db: Database, pace: Pace): Promise<SqlProgress> {
     const declared = source && (await declaredTables(rpc, source, options.tables, follower));
     const tables = [...options.tables, ...(declared?.tables ?? [])];
     const cursors = await migrate(db, {
@@ -59,7 +60,7 @@ export async function exportLedger(options: ExportOptions): Promise<SqlProgress>
       const atItsHeight = { ...callOptions, minHeight: heightOf(batch.cursors) };
       await declared?.check(atItsHeight);
       await batch.lookUp((method, params) => rpc.call(method, params, atItsHeight));
-      await batch.write(db);
+      await batch.write(db, pace.bytes);
       transactions += batch.transactions;
       height = heightOf(batch.cursors);
       await onProgress(progress());
@@ -68,17 +69,19 @@ export async function exportLedger(options: ExportOptions): Promise<SqlProgress>
     // Each table has its own last block, which the batch checks.
     const from = { height: height + 1, index: 0, lastBlock: null };
     await copyInBatches(follower, from, {
+      partsOf: block => [block],
       first: new Batch(tables, genesis, cursors),
       after: batch => new Batch(tables, genesis, batch.cursors),
       commit,
+      pace,
     });
     return progress();
   }
 
-  async function copyTo(db: Database): Promise<SqlProgress> {
+  async function copyTo(db: Database, pace: Pace): Promise<SqlProgress> {
     for (;;) {
       try {
-        return await copyWithPresentTables(db);
+        return await copyWithPresentTables(db, pace);
       } catch (error) {
         if (!(error instanceof TablesChanged)) throw error;
       }

@@ -20,6 +20,14 @@ const idOf = (key: Cells): string => key.join('\0');
 const sizeOf = (values: readonly unknown[]): number =>
   values.reduce<number>((sum, value) => sum + ((value as { length?: number } | null)?.length ?? 0), ROW_BYTES);
 
+/** Each has at least one row, and ends with the row that reaches `bytesMax`. */
+function* chunksOf(rows: readonly Cells[], bytesMax: number): Generator<readonly Cells[]> {
+  for (let start = 0, end = 0; start < rows.length; start = end) {
+    for (let bytes = 0; end < rows.length && bytes < bytesMax; end++) bytes += sizeOf(rows[end]!);
+    yield rows.slice(start, end);
+  }
+}
+
 export class PendingRows implements Rows {
   /** An estimate of the memory that it holds. */
   bytes = 0;
@@ -51,12 +59,13 @@ export class PendingRows implements Rows {
     this.bytes += ROW_BYTES;
   }
 
-  async write(db: Database): Promise<void> {
+  async write(db: Database, statementBytes: number): Promise<void> {
     const table = this.#table;
-    if (this.#inserted.length > 0) await db.insert(table, this.#inserted, 'fail');
+    for (const rows of chunksOf(this.#inserted, statementBytes)) await db.insert(table, rows, 'fail');
     const wanted = [...this.#changes.values()].filter(({ readsRow }) => readsRow).map(({ key }) => key);
-    const stored = wanted.length > 0 ? await db.select(table, wanted) : [];
-    const before = new Map(stored.map(row => [idOf(this.#keyOf(row)), row]));
+    const before = new Map<string, Row>();
+    for (const keys of chunksOf(wanted, statementBytes))
+      for (const row of await db.select(table, keys)) before.set(idOf(this.#keyOf(row)), row);
     const replaced: Cells[] = [];
     const deleted: Cells[] = [];
     for (const [id, { key, steps }] of this.#changes) {
@@ -64,8 +73,8 @@ export class PendingRows implements Rows {
       if (row === null) deleted.push(key);
       else replaced.push(cellsOf(table, row));
     }
-    if (replaced.length > 0) await db.insert(table, replaced, 'replace');
-    if (deleted.length > 0) await db.delete(table, deleted);
+    for (const rows of chunksOf(replaced, statementBytes)) await db.insert(table, rows, 'replace');
+    for (const keys of chunksOf(deleted, statementBytes)) await db.delete(table, keys);
   }
 
   #keyOf(row: Row): Cells {

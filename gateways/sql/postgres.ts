@@ -41,9 +41,9 @@ const BEGIN = `BEGIN ISOLATION LEVEL READ COMMITTED;
 
 /**
  * SQLSTATEs that may pass: a lost connection, a deadlock, lack of resources, a shutdown or cancellation, a lock
- * timeout, a standby that is not promoted yet, and the timeout above.
+ * timeout, a standby that is not promoted yet, the timeout above, and that of a whole transaction.
  */
-const PASSING_STATES = /^(08|40|53|57|55P03|25006|25P03)/;
+const PASSING_STATES = /^(08|40|53|57|55P03|25006|25P0[34])/;
 const NETWORK_CODES = /^E(CONN\w+|(HOST|NET)(UNREACH|DOWN)|TIMEDOUT|PIPE|NOTFOUND|AI_AGAIN|ADDRNOTAVAIL)$/;
 /** The driver's own errors have no code. */
 const LOST_CONNECTION = /^Connection terminated|is not queryable$|^timeout (expired|exceeded)/;

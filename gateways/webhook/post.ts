@@ -4,6 +4,7 @@ import { type Agent, request as httpRequest, type IncomingMessage } from 'node:h
 import { request as httpsRequest } from 'node:https';
 import { finished } from 'node:stream/promises';
 import { type Backoff, createDeadline, withTimeout } from '../../client/rpc/timer.ts';
+import { VERSION } from '../../node/version.ts';
 
 export interface Post {
   readonly url: URL;
@@ -20,14 +21,21 @@ export class NotTaken extends Error {
   readonly status: number | null;
   /** How long it has asked to be left alone. */
   readonly retryAfterMs: number;
+  /** It may take a smaller request. */
+  readonly hasTimedOut: boolean;
 
   constructor({ host }: URL, reason: string, response?: IncomingMessage) {
     super(`${host} did not take the events: ${reason}`);
     this.status = response?.statusCode ?? null;
     this.retryAfterMs = retryAfterMsOf(response?.headers['retry-after'] ?? '');
+    this.hasTimedOut = reason === NO_ANSWER || TIMEOUT_STATUSES.includes(this.status ?? 0);
   }
 }
 
+const NO_ANSWER = 'no answer in time';
+/** Of the receiver, of a proxy before it, and of Cloudflare. */
+const TIMEOUT_STATUSES: readonly number[] = [408, 504, 524];
+export const CONTENT_TOO_LARGE = 413;
 const ANSWER_MS = 30_000;
 /** The body of an answer is read only so that the connection can be used again. */
 const BODY_MS = 100;
@@ -45,7 +53,9 @@ function retryAfterMsOf(header: string): number {
  * receiver the certificate that is meant for nodes.
  */
 export async function postWebhook(post: Post): Promise<void> {
-  const { url, headers, body, signal, agent = false } = post;
+  const { url, body, signal, agent = false } = post;
+  // Common firewalls refuse a request without it.
+  const headers = { 'user-agent': `Quorate/${VERSION}`, ...post.headers };
   const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, { method: 'POST', agent, headers });
   const deadline = createDeadline(ANSWER_MS, signal);
   let response: IncomingMessage;
@@ -58,13 +68,14 @@ export async function postWebhook(post: Post): Promise<void> {
     const { message, code } = error as NodeJS.ErrnoException;
     // A receiver may close an idle connection just when it is used again.
     if (request.reusedSocket && code === 'ECONNRESET') return postWebhook(post);
-    throw new NotTaken(url, deadline.hasPassed() ? 'no answer in time' : message || String(code));
+    throw new NotTaken(url, deadline.hasPassed() ? NO_ANSWER : message || String(code));
   } finally {
     deadline.release();
     request.destroy();
   }
   const { statusCode = 0 } = response;
-  if (statusCode < 200 || statusCode > 299) throw new NotTaken(url, `status ${statusCode}`, response);
+  const size = statusCode === CONTENT_TOO_LARGE ? `; let it take ${Buffer.byteLength(body)} bytes` : '';
+  if (statusCode < 200 || statusCode > 299) throw new NotTaken(url, `status ${statusCode}${size}`, response);
 }
 
 export const WEBHOOK_BACKOFF: Backoff = {

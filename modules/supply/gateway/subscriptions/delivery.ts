@@ -2,7 +2,7 @@
  * Serves one subscription. The ledger is its queue: a subscription is only a record time, which advances when the
  * subscriber has taken all events before it. So each event arrives at least once, and in the order of the ledger.
  */
-import { checkSameNetwork, NotTaken, WEBHOOK_BACKOFF } from '../../../../cli/module-server.ts';
+import { CONTENT_TOO_LARGE, checkSameNetwork, NotTaken, WEBHOOK_BACKOFF } from '../../../../cli/module-server.ts';
 import { pause, retry } from '../../../../client/rpc/timer.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
@@ -35,7 +35,7 @@ export interface Subscription extends Controls, Progress {
 
 export interface DeliveryPorts {
   readonly ledger: Ledger;
-  /** Resolves when the subscriber has the text. A {@link NotTaken} with status 413 asks for smaller batches. */
+  /** Resolves when the subscriber has the text. A {@link NotTaken} with status 413, or a timeout, asks for smaller batches. */
   send(text: string): Promise<void>;
   onProgress(progress: Progress): void;
   /** Called with the reason before each new attempt, and with null after a success. */
@@ -46,7 +46,8 @@ export interface DeliveryPorts {
 }
 
 const EVENTS_PER_REQUEST = 100;
-const CONTENT_TOO_LARGE = 413;
+/** After a timeout, each success lets requests grow by this factor: the receiver may only have been down. */
+const GROWTH = 1.05;
 /** The clock may be corrected during a long wait. */
 const WAIT_MS_MAX = 60_000;
 
@@ -80,6 +81,8 @@ class Delivery {
   #lastNotifiedAt: Millis | null;
   /** The length of the shortest text with several events that was too large for the subscriber. */
   #refusedLength = Number.POSITIVE_INFINITY;
+  /** The length from which a text with several events may take the subscriber too long. */
+  #slowLength = Number.POSITIVE_INFINITY;
 
   constructor(subscription: Subscription, ports: DeliveryPorts) {
     const params = paramsOf(subscription.query);
@@ -110,16 +113,20 @@ class Delivery {
     const { epcFormat, query, subscriptionID } = this.#subscription;
     const text = writeJson(resultsOf(batch, { epcFormat, queryName: query.name, subscriptionID }));
     const isDivisible = batch.events.length > 1;
-    if (isDivisible && text.length >= this.#refusedLength) return false;
+    if (isDivisible && text.length >= Math.min(this.#refusedLength, this.#slowLength)) return false;
     try {
       await this.#ports.send(text);
     } catch (error) {
-      if (!(error instanceof NotTaken) || error.status !== CONTENT_TOO_LARGE) throw error;
-      if (!isDivisible)
-        throw new Error(`${error.message}; let it take ${Buffer.byteLength(text)} bytes, which cannot be divided`);
-      this.#refusedLength = text.length;
-      return false;
+      if (!isDivisible || !(error instanceof NotTaken)) throw error;
+      if (error.status === CONTENT_TOO_LARGE) {
+        this.#refusedLength = text.length;
+        return false;
+      }
+      // The next attempt, after the usual pause, divides it.
+      if (error.hasTimedOut) this.#slowLength = text.length / 2;
+      throw error;
     }
+    this.#slowLength *= GROWTH;
     this.#lastNotifiedAt = Date.now();
     return true;
   }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { Producer, stringSerializers } from '@platformatic/kafka';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { readAccess } from '../../../../gateways/kafka/access.ts';
 import { connect } from '../../../../gateways/kafka/client/cluster.ts';
@@ -14,7 +14,7 @@ import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { spawnCli } from '../../../unit/cli/run.ts';
 import { startExporter } from '../../follower/e2e/exporter.ts';
-import { type Ledger, startLedger, writeHistory } from '../../follower/e2e/history.ts';
+import { type Ledger, putting, startLedger, writeHistory } from '../../follower/e2e/history.ts';
 import { ledgerEvents } from '../../follower/e2e/ledger-events.ts';
 import { adminOf, clientOptions, committedEvents, createTopic, deleteTopic } from './topics.ts';
 
@@ -240,3 +240,23 @@ it('tells an open transaction from none', async () => {
   await cluster.fence('quorate-export-doubt');
   expect(await cluster.lastRecord(topic)).toEqual({ committed: null, isInDoubt: false });
 });
+
+it('commits parts of a block under a quota that the whole block would exceed for minutes', async () => {
+  const puts = Array.from({ length: 100 }, (_, i) => putting(`${'long'.repeat(40)}/${i}`, Uint8Array.of(1)));
+  const receipts = await Promise.all(Array.from({ length: 10 }, () => ledger.send(ledger.alice, ...puts)));
+  const from = Math.min(...receipts.map(({ height }) => height));
+  const admin = adminOf(kafka);
+  const entities = [{ entityType: 'client-id' as const, entityName: 'quorate-export' }];
+  const key = 'producer_byte_rate';
+  await admin.alterClientQuotas({ entries: [{ entities, ops: [{ key, value: 1_000, remove: false }] }] });
+  const exporter = startExporter([...command('quota'), '--from', String(from)]);
+  const isUnderWay = (): boolean => exporter.stderr.includes('Trying again') && Number(exporter.last.events) > 0;
+  await vi.waitUntil(isUnderWay, { timeout: 240_000 });
+  await exporter.kill();
+  expect(exporter.last.events).toBeLessThan(puts.length);
+
+  await admin.alterClientQuotas({ entries: [{ entities, ops: [{ key, remove: true }] }] });
+  (await run('quota')).json();
+  const expected = (await ledgerEvents(ledger.rpc)).filter(({ data }) => data.height >= from);
+  expect(await committedEvents(kafka, 'quota')).toEqual(expected);
+}, 400_000);

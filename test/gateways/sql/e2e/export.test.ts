@@ -381,6 +381,18 @@ describe.skipIf(!hasPostgres)(postgresTitle('the export to PostgreSQL'), () => {
     await expectLikeFreshExport(db);
   });
 
+  it('divides the statements for a block that is too large for statement_timeout', async () => {
+    const db = await newPostgres(postgres);
+    await runExport(db);
+    // It stands for a timeout, without depending on the speed of this machine.
+    await db.query(`CREATE FUNCTION limit_rows() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        IF (SELECT count(*) FROM added) > 30 THEN RAISE query_canceled; END IF; RETURN NULL; END $$;
+      CREATE TRIGGER limit_rows AFTER INSERT ON events REFERENCING NEW TABLE AS added EXECUTE FUNCTION limit_rows()`);
+    await ledger.send(ledger.alice, ...Array.from({ length: 90 }, (_, i) => putting(`many/${i}`, utf8('1'))));
+    expect(await runExport(db)).toMatchObject({ transactions: 1 });
+    await expectLikeFreshExport(db);
+  });
+
   it('can read as JSON whatever the ledger accepts', async () => {
     const odd = table({
       name: 'odd',

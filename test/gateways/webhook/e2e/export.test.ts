@@ -40,6 +40,7 @@ it('sends every event in order, so that the library of the standard verifies it,
   expect(receiver.events).toEqual(await ledgerEvents(ledger.rpc));
   expect([events, receiver.connections]).toEqual([receiver.events.length, 1]);
   expect(receiver.requests.map(({ headers }) => headers['webhook-id'])).toEqual(receiver.events.map(({ id }) => id));
+  expect(receiver.requests[0]!.headers['user-agent']).toMatch(/^Quorate\/\d/);
   const { height, transaction } = await pay();
   expect((await run(receiver)).json()).toMatchObject({ height, events: 1 });
   expect(receiver.events.at(-1)).toMatchObject({

@@ -139,6 +139,23 @@ it('sends smaller batches after 413, and waits with an event that is too large b
   await scene.call('DELETE', '/queries/small');
 });
 
+it('sends smaller batches after a timeout, and names itself', async () => {
+  const taken: number[] = [];
+  const { dest, host } = await receiver(({ headers, json }) => {
+    if (headers['user-agent'] === undefined) return 403;
+    if (serialsIn(json).length > 10) return 504;
+    taken.push(...serialsIn(json));
+    return 200;
+  });
+  await scene.start('--webhook-hosts', host);
+  const path = `${await queryFor('slow')}/subscriptions`;
+  await scene.capture(documentOf(range(5_000, 5_030).map(n => made(n, { 'ex:tag': 'slow' }))));
+  await scene.call('POST', path, { dest, stream: true, initialRecordTime: '2020-01-01T00:00:00Z' });
+  await eventually('all have arrived', () => taken.includes(5_029));
+  expect(taken).toEqual(range(5_000, 5_030));
+  await scene.call('DELETE', '/queries/slow');
+});
+
 it('calls only hosts that the operator allows, also after a redirect and after the list has changed', async () => {
   const other = await receiver();
   const allowed = await receiver(() => 307, other.dest);
