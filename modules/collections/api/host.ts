@@ -18,7 +18,7 @@ import { leave, storedCollections } from '../replication/leaving.ts';
 import { question } from '../replication/messages.ts';
 import { type Effect, peersOf, type Replica, type Task } from '../replication/replica.ts';
 import { collections, memberships } from '../rules/collection.ts';
-import { hasFolders } from '../rules/folders.ts';
+import { hasFolders, mayBeFromAbsence } from '../rules/folders.ts';
 import { type Changes, createChanges } from './changes.ts';
 import { withGroups } from './grouping.ts';
 import { LazyStore } from './lazy-store.ts';
@@ -77,6 +77,7 @@ export function startHost(ports: ServicePorts): Host {
     },
     hasFolders: name => hasFolders(state.newest(), name),
     hasBelongedTo: (address, member) => hasBelongedTo(state.newest(), address, member),
+    mayBeFromAbsence: (name, member, time) => mayBeFromAbsence(state.newest(), name, member, time),
     stored: changes.add,
   };
 

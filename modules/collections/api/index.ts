@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { StateReader as StateView } from '../../../ledger/state/overlay.ts';
 import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
+import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
@@ -72,11 +73,14 @@ async function waitingChanges(state: StateReader, name: string, collection: Coll
   const changes: WaitingChange[] = [];
   for (let after: string | null = null; ;) {
     const entries: readonly StateEntry[] = await state.list(prefix, after, CONSENTS_PER_READ, newest);
+    const view = state.newest();
     for (const [path, value] of entries) {
       const member = path.slice(prefix.length) as MemberId;
       const given = decodeTrusted(consents.codec, value);
       if (given.epoch !== collection.epoch) continue;
-      const missing = neededFor(collection, member).filter(each => !given.members.includes(each));
+      const missing = neededFor(view, rulesVersionOf(view), collection, member).filter(
+        each => !given.members.includes(each),
+      );
       changes.push({ member, joins: !collection.members.includes(member), missing });
     }
     if (entries.length < CONSENTS_PER_READ) return changes;

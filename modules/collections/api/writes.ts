@@ -1,14 +1,15 @@
 import * as v from 'valibot';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { type Bytes, concatBytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
-import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
+import { type Hash, isMemberId, type MemberId } from '../../../ledger/types/ids.ts';
 import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import { base64Text, countNumber, fault, fromBase64, type Method, method, note } from '../../../node/module.ts';
 import { check } from '../replication/exchange.ts';
 import { SIBLINGS_MAX, write } from '../replication/quorum.ts';
-import { hasFolders, mayWrite } from '../rules/folders.ts';
-import { idOf, isPurge, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
+import { folderOf, hasDeparted, hasFolders, mayWrite } from '../rules/folders.ts';
+import { type Header, idOf, isPurge, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
 import { admit, type CollectionPorts } from './admission.ts';
 import { collectionFault } from './errors.ts';
 import { ACCESS_ERRORS, memberList, neededMembers, quorumText, tooFew } from './schemas.ts';
@@ -20,10 +21,18 @@ const UPLOAD_MS_MAX = 5 * 60_000;
 const invalid = (parameter: string, what: string): Fault =>
   fault('INVALID_PARAMS', `parameter ${parameter} is wrong: ${what}`, { data: { parameter } });
 
-const notYourFolder = (collection: string, member: MemberId): Fault =>
-  collectionFault('NOT_YOUR_FOLDER', `${collection} has member folders, and the key is not in that of ${member}`, {
-    hint: `use a key that begins with ${member}/, or one without a slash, which all members write`,
-  });
+/** Returns why an account of `member` may not send this version; null if it may. */
+function folderFault(state: StateReader, header: Header, member: MemberId): Fault | null {
+  const { collection, key } = header;
+  if (mayWrite(member, key) || !hasFolders(state, collection)) return null;
+  const owner = folderOf(key)!;
+  if (isPurge(header) && isMemberId(owner) && hasDeparted(state, collection, owner)) return null;
+  const hint = isPurge(header)
+    ? 'ask the member of that folder to purge it; if it cannot, remove it with quorate collection remove-member, and purge then'
+    : `use a key that begins with ${member}/, or one without a slash, which all members write`;
+  const message = `${collection} has member folders, and the key is not in that of ${member}`;
+  return collectionFault('NOT_YOUR_FOLDER', message, { hint });
+}
 
 const REFUSALS = {
   crowded: () => collectionFault('TOO_MANY_SIBLINGS', `the key has ${SIBLINGS_MAX} concurrent versions`),
@@ -82,9 +91,8 @@ export function putMethod(ports: CollectionPorts): Method {
       const { header, key } = decoded.value;
       const admitted = await admit(ports, header.collection, header.author, key);
       if (!admitted.ok) return admitted;
-      const { member } = admitted.value;
-      if (!mayWrite(member, header.key) && hasFolders(ports.state.newest(), header.collection))
-        return err(notYourFolder(header.collection, member));
+      const refusal = folderFault(ports.state.newest(), header, admitted.value.member);
+      if (refusal !== null) return err(refusal);
       const needed = neededMembers(admitted.value, quorum, admitted.value.writeQuorum);
       if (!needed.ok) return needed;
       const connected = ports.host().connected(header.collection);

@@ -10,6 +10,7 @@ import {
   paragraph,
   readBytes,
   readWallet,
+  readWallets,
   replaceFile,
   table,
   usageError,
@@ -31,11 +32,22 @@ import {
 
 const OWN_COPY = ['--wallet <name>', 'whose copy; it needs no passphrase'] as const;
 
-async function openCopy({ home }: Context, name: string, key: string, { wallet }: { readonly wallet: string }) {
-  const { address } = readWallet(home, wallet);
-  const files = spellingsOf(parseKey(key)).map(spelling =>
+/** Where an account's copy of a document can be. */
+const copyFiles = (home: string, address: string, name: string, key: string): string[] =>
+  spellingsOf(parseKey(key)).map(spelling =>
     join(home, 'documents', `${parseName(name)}-${sha256Hex(utf8(`${address} ${spelling}`)).slice(0, 16)}`),
   );
+
+/** Erases the copies that the wallets of a home have, and what a killed command has left of them. */
+export function eraseCopies(home: string, name: string, key: string): void {
+  for (const { address } of readWallets(home).wallets)
+    for (const file of copyFiles(home, address, name, key))
+      for (const path of [file, `${file}.new`]) rmSync(path, { force: true });
+}
+
+async function openCopy({ home }: Context, name: string, key: string, { wallet }: { readonly wallet: string }) {
+  const { address } = readWallet(home, wallet);
+  const files = copyFiles(home, address, name, key);
   const file = files.find(existsSync) ?? files[0]!;
   const { openDocument } = await import('../client/document.ts');
   const read = () => (existsSync(file) ? readBytes(file) : undefined);
@@ -73,6 +85,7 @@ async function sync(name: string, key: string, options: AnchorOptions, command: 
   const synced = await document.sync(collection, options);
   if (!synced.ok && synced.error.code === 'DOCUMENT_PURGED') {
     rmSync(file);
+    rmSync(`${file}.new`, { force: true });
     throw new FaultError({
       ...synced.error,
       hint: `your copy is now erased too, with ${document.unsent()} unsent changes`,

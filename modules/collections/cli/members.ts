@@ -92,7 +92,7 @@ export function registerMembers(collection: Command): void {
     [
       'remove',
       false,
-      'The member itself must run it, or each of the others if they are at least two. Its nodes erase their copies.',
+      'The member itself must run it, or each of the others if they are at least two. A member without the role submit is not asked. Its nodes erase their copies.',
     ],
   ] as const)
     withSendOptions(collection.command(`${verb}-member <name> <member>`).description(`consent to ${verb} a member`))

@@ -14,6 +14,7 @@ import type { CollectionClient, Written } from '../client/collection.ts';
 import { VALUE_BYTES_MAX } from '../rules/version.ts';
 import { type AnchorOptions, anchorVersion, paymentOf, withPayment } from './anchoring.ts';
 import { chooseVersion, notFound, VERSION_OPTION } from './choice.ts';
+import { eraseCopies } from './doc.ts';
 import { openCollection, type PrivateOptions, parseKey, quorumOption, withWallet } from './options.ts';
 
 interface PutOptions extends AnchorOptions {
@@ -98,7 +99,10 @@ export function registerWrites(group: Command): void {
       const context = contextOf(command);
       const collection = await openCollection(context, name, options);
       await checkEverWritten(collection, parseKey(key));
-      report(context, fieldsOf(await collection.purge(key, options)), 'erased by');
+      const purged = await collection.purge(key, options);
+      // With a version, the purge has begun, although not all members have confirmed it.
+      if (purged.ok || purged.error.data?.version !== undefined) eraseCopies(context.home, name, key);
+      report(context, fieldsOf(purged), 'erased by');
     });
   withPayment(
     withWallet(group.command('anchor <name> <key>').description('record the salted hash of a version of yours')),

@@ -13,6 +13,7 @@ import {
   version as codec,
   idOf,
   isBodyOf,
+  isPurge,
   isSigned,
   type Kind,
   PART_BYTES,
@@ -55,7 +56,8 @@ export function readVersions(
     const { header } = decoded.value;
     if (header.collection !== collection || header.key !== (key ?? header.key))
       return err(badAnswer('a version of another key'));
-    if (node.hasFolders && !mayWrite(member, header.key))
+    // Others purge the folder of a member that has left.
+    if (node.hasFolders && !mayWrite(member, header.key) && !isPurge(header))
       return err(badAnswer('a version that one member has written in the folder of another'));
     const { kind, author, time, erasesAt, size } = header;
     const own = { id: idOf(node.chainId, header), key: header.key, kind, author, member, time, erasesAt, isErased };

@@ -24,7 +24,9 @@ function memberBehind(replica: Replica, { header, key }: Version): MemberId | nu
   const member = replica.memberOfSigner(header.author, key);
   const folder = folderOf(header.key);
   if (member === null || folder === null || !replica.hasFolders(header.collection)) return member;
-  return isMemberId(folder) && replica.hasBelongedTo(header.author, folder) ? folder : null;
+  if (!isMemberId(folder)) return null;
+  if (replica.hasBelongedTo(header.author, folder)) return folder;
+  return isPurge(header) && replica.mayBeFromAbsence(header.collection, folder, header.time) ? member : null;
 }
 
 /** Returns null for a version that no replica may store, or not yet. */

@@ -37,6 +37,8 @@ export interface Replica {
   hasFolders(collection: string): boolean;
   /** Whether the account is or was a confirmed one of the member. This never becomes false again. */
   hasBelongedTo(account: Address, member: MemberId): boolean;
+  /** Whether a purge by others with this time is valid in the member's folder. */
+  mayBeFromAbsence(collection: string, member: MemberId, time: Millis): boolean;
   /** A version has become durable. */
   stored(id: Hash, header: Header): void;
 }

@@ -39,6 +39,8 @@ export const collections = entry(
 );
 export const memberships = entry(bool, (member: MemberId, name: string) => `collections/member/${member}/${name}`);
 export const formerMembers = entry(bool, (name: string, member: MemberId) => `collections/former/${name}/${member}`);
+/** When a former member last joined again. */
+export const returns = entry(timestamp, (name: string, member: MemberId) => `collections/returned/${name}/${member}`);
 export const createdCounts = entry(uint(), (member: MemberId) => `collections/created/${member}`);
 
 /** The members that have consented to add or remove another, while the collection had this epoch. */

@@ -1,5 +1,11 @@
 import { type Context, done, operation, refuse } from '../../../ledger/module/operation.ts';
-import { COLLECTIONS_SINCE, CONFIRMATIONS_KEPT, MEMBER_FOLDERS } from '../../../ledger/rules-version.ts';
+import {
+  COLLECTIONS_SINCE,
+  CONFIRMATIONS_KEPT,
+  DEPARTED_FOLDERS_PURGED,
+  MEMBER_FOLDERS,
+} from '../../../ledger/rules-version.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { founding, unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { members as memberRecords } from '../../../ledger/system/members/member.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
@@ -16,6 +22,7 @@ import {
   MEMBERS_MAX,
   memberships,
   quorumSize,
+  returns,
 } from './collection.ts';
 import { withFolders } from './folders.ts';
 
@@ -26,12 +33,19 @@ const CREATED_MAX = 256;
 const isUnconfirmed = ({ state, sender, rulesVersion }: Context): boolean =>
   rulesVersion >= CONFIRMATIONS_KEPT && unconfirmed.get(state, sender.address) !== null;
 
-function setMembership({ state, emit, rulesVersion }: Context, name: string, member: MemberId, joins: boolean): void {
+function setMembership(
+  { state, emit, time, rulesVersion }: Context,
+  name: string,
+  member: MemberId,
+  joins: boolean,
+): void {
   memberships.set(state, joins || null, member, name);
   emit(joins ? 'collections.joined' : 'collections.left', { collection: name, member });
   if (rulesVersion < CONFIRMATIONS_KEPT) return;
   if (joins) founding.set(state, null, member);
   else formerMembers.set(state, true, name, member);
+  if (joins && rulesVersion >= DEPARTED_FOLDERS_PURGED && formerMembers.get(state, name, member))
+    returns.set(state, time, name, member);
 }
 
 export const create = operation({
@@ -78,9 +92,20 @@ export const createWithFolders: typeof create = operation({
   },
 });
 
-/** Whose consent it takes to add or remove a member, unless that leaves by itself. One of two cannot expel the other. */
-export const neededFor = ({ members }: Collection, member: MemberId): readonly MemberId[] =>
-  members.length > 2 ? members.filter(each => each !== member) : members;
+/**
+ * Whose consent it takes to add or remove a member, unless that leaves by itself. One of two cannot expel the other. But
+ * a member that may send nothing cannot hold up a removal: nobody could purge its folder, or get a purge confirmed.
+ */
+export function neededFor(
+  state: StateReader,
+  rulesVersion: number,
+  { members }: Collection,
+  member: MemberId,
+): readonly MemberId[] {
+  const needed = members.length > 2 ? members.filter(each => each !== member) : members;
+  if (rulesVersion < DEPARTED_FOLDERS_PURGED || !members.includes(member)) return needed;
+  return needed.filter(each => memberRecords.get(state, each)!.roles.includes('submit'));
+}
 
 /** Consents to a change of the members, which the last consent makes, or withdraws a consent to the opposite. */
 export const consent = operation({
@@ -122,7 +147,10 @@ export const consent = operation({
     if (joins && members.includes(member)) return refuse('ALREADY_IN_COLLECTION', member);
     if (members.length === (joins ? MEMBERS_MAX : 1)) return refuse('COLLECTION_SIZE', name);
     const given = [...new Set([...before, sender.member])].sort(compareText);
-    const missing = member === sender.member ? [] : neededFor(collection, member).filter(each => !given.includes(each));
+    const missing =
+      member === sender.member
+        ? []
+        : neededFor(state, context.rulesVersion, collection, member).filter(each => !given.includes(each));
     consents.set(state, missing.length === 0 ? null : { epoch, members: given }, name, member);
     if (missing.length > 0) {
       emit('collections.consented', { collection: name, member, by: sender.member, missing: String(missing.length) });

@@ -1,6 +1,14 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import { anchor } from './anchor.ts';
-import { anchors, consents, createdCounts, formerMembers, memberships, collections as records } from './collection.ts';
+import {
+  anchors,
+  consents,
+  createdCounts,
+  formerMembers,
+  memberships,
+  collections as records,
+  returns,
+} from './collection.ts';
 import { withFolders } from './folders.ts';
 import { consent, create, createWithFolders } from './membership.ts';
 
@@ -16,6 +24,10 @@ export const collections = ledgerModule({
     'collections/former/<name>/<member>': {
       entry: formerMembers,
       text: 'Since version 7: the member has left the collection at some time.',
+    },
+    'collections/returned/<name>/<member>': {
+      entry: returns,
+      text: 'Since version 8: when the member last joined again after it had left.',
     },
     'collections/created/<member>': { entry: createdCounts, text: 'How many collections a member has created.' },
     'collections/consent/<name>/<member>': {

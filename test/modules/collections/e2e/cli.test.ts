@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { sha256Hex } from '#crypto';
@@ -106,7 +106,12 @@ it('merges a document that two have edited, and erases a copy of one that was pu
     expect(await expectRefusal(line('collection', verb!, 'prices', 'inspection', more!, ...as('org0')))).toBe(
       'IS_A_DOCUMENT',
     );
+  const copies = join(network.directory, 'documents');
+  const elsewhere = readdirSync(copies).map(name => [name, readFileSync(join(copies, name))] as const);
   await quorate('collection', 'purge', 'prices', 'inspection', ...as('org0'));
+  expect(readdirSync(copies)).toEqual([]);
+  // As on the machines of others.
+  for (const [name, bytes] of elsewhere) writeFileSync(join(copies, name), bytes);
   await quorate(...doc('set', 'late', 'yes', '--wallet', 'org1'));
   expect(await expectRefusal(line(...doc('sync', ...as('org1'))))).toBe('DOCUMENT_PURGED');
   expect(await expectRefusal(line(...doc('show', '--wallet', 'org1')))).toBe('NOT_FOUND');
@@ -182,7 +187,7 @@ it('gives each member a folder, also for documents, and shows that', async () =>
 
   await quorate('collection', 'put', 'offers', 'org1/juice', '1.80', ...as('org1'));
   const refused = await runCommand(line('collection', 'purge', 'offers', 'org1/juice', ...as('org0')));
-  expect(refused.stderr).toMatch(/NOT_YOUR_FOLDER: .*begins with org0\//);
+  expect(refused.stderr).toMatch(/NOT_YOUR_FOLDER: .*collection remove-member/);
 
   const doc = (verb: string, ...args: string[]) => ['doc', verb, 'offers', 'org1/terms', ...args];
   await quorate(...doc('set', 'days', '30', '--wallet', 'org1'));

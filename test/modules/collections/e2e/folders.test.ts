@@ -26,7 +26,7 @@ import { version } from '../../../../modules/collections/rules/version.ts';
 import { start } from '../../../e2e/network.ts';
 import { newKey } from '../../../support/funded-network.ts';
 import { eventually } from '../../../support/wait-until.ts';
-import { startCollection } from './network.ts';
+import { filesWith, startCollection } from './network.ts';
 
 const [ORG0, ORG1, ORG2] = ['org0', 'org1', 'org2'] as [MemberId, MemberId, MemberId];
 const REFUSED = 'NOT_YOUR_FOLDER';
@@ -103,5 +103,22 @@ it('a folder outlasts the move of an account, a lost disk, and its member', asyn
   await send(1, operationOf(consent, { name: 'prices', member: ORG2, joins: true }));
   await expectAllAt(2);
   unwrap(await clientOf(2).put('org2/juice', '1.75'));
+
+  // The others can purge the folder of a member that is out, and do nothing else there.
+  const attempts = [
+    clientOf(2).put('org0/juice', 'x'),
+    clientOf(2).delete('org0/juice'),
+    clientOf(2).purge('org1/juice'),
+  ];
+  expect((await Promise.all(attempts)).map(codeOf)).toEqual([REFUSED, REFUSED, REFUSED]);
+  expect(unwrap(await clientOf(2).purge('org0/juice')).members).toHaveLength(2);
+  for (const { home } of nodes.slice(1))
+    expect(filesWith(join(home, 'data', 'module-collections'), '1.85')).toEqual([]);
+
+  // The purge stays valid for a replica that gets it after the member's return.
+  for (const member of [1, 2]) await send(member, operationOf(consent, { name: 'prices', member: ORG0, joins: true }));
+  const history = () => Array.fromAsync(clientOf(0).history('org0/juice', { readQuorum: 'all' })).catch(() => []);
+  await eventually('it has all that the others have', async () => (await history()).length > 0);
+  expect(await history()).toMatchObject([{ erasesAt: 0, member: 'org2' }]);
   expect(codeOf(await clientOf(2).purge('org0/juice'))).toBe(REFUSED);
 });

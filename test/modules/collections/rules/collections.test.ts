@@ -2,14 +2,16 @@ import { describe, expect, it } from 'vitest';
 import { formerKeys } from '../../../../ledger/system/members/account.ts';
 import { addMember } from '../../../../ledger/system/members/add-member.ts';
 import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
+import { updateMember } from '../../../../ledger/system/members/update-member.ts';
 import { balanceOf } from '../../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { anchor } from '../../../../modules/collections/rules/anchor.ts';
 import { collections } from '../../../../modules/collections/rules/collection.ts';
-import { hasFolders } from '../../../../modules/collections/rules/folders.ts';
+import { hasFolders, mayBeFromAbsence } from '../../../../modules/collections/rules/folders.ts';
 import { consent, create, createWithFolders } from '../../../../modules/collections/rules/membership.ts';
+import { AHEAD_MS_MAX } from '../../../../modules/collections/rules/version.ts';
 import {
   alice,
   applyTransactions,
@@ -120,6 +122,38 @@ describe('collections.consent', () => {
     expect([send(alice, removing('org1')), members()]).toEqual(['ok', 'org0,org1']);
     expect([send(bob, removing('org1')), members()]).toEqual(['ok', 'org0']);
     expect(send(alice, removing('org0'))).toBe('COLLECTION_SIZE');
+  });
+
+  it.each([
+    [7, 'org0,org3', removing('org3'), 'org0,org3'],
+    [8, 'org0,org3', removing('org3'), 'org0'],
+    [7, 'org0,org1,org3', removing('org1'), 'org0,org1,org3'],
+    [8, 'org0,org1,org3', removing('org1'), 'org0,org3'],
+    [8, 'org0,org3', adding('org1'), 'org0,org3'],
+  ])('under version %i, what a member without roles holds up in %s (%#)', (version, created, change, left) => {
+    const { send, members } = start(version);
+    const three = { member: member('org3'), name: 'Three' };
+    const steps = [
+      op(addMember, { ...three, roles: ['submit'] }),
+      creating(created),
+      op(updateMember, { ...three, roles: [] }),
+    ];
+    expect([send(alice, ...steps, change), members()]).toEqual(['ok', left]);
+  });
+
+  it.each([
+    [7, false],
+    [8, true],
+  ])('under version %i, a purge from the absence of a member outlasts its return: %s', (version, outlasts) => {
+    const ledger = start(version);
+    const isValid = (time: number): boolean => mayBeFromAbsence(ledger.state.tree, 'prices', member('org1'), time);
+    ledger.send(alice, creating('org0,org1'));
+    expect(isValid(0)).toBe(false);
+    ledger.send(bob, removing('org1'));
+    const { time } = ledger.state.header;
+    expect(isValid(time)).toBe(true);
+    ledger.send(alice, adding('org1'));
+    expect([isValid(time), isValid(ledger.state.header.time + AHEAD_MS_MAX + 1)]).toEqual([outlasts, false]);
   });
 
   it('counts only for the members that the collection had then', () => {

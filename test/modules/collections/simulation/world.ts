@@ -90,6 +90,7 @@ export class World {
           IDENTITIES.find(each => each.account === account && each.key === key)?.member ?? null,
         hasFolders: () => this.hasFolders,
         hasBelongedTo: (account, member) => IDENTITIES.some(each => each.account === account && each.member === member),
+        mayBeFromAbsence: () => false,
         stored() {},
       };
       const node: SimulatedNode = {
