@@ -257,6 +257,8 @@ async function verify(_options: unknown, command: Command): Promise<void> {
   const { findings, complete, ...checked } = verification;
   const lines = findings.map(({ code, height, message }) => printable(`height ${height}: ${code}: ${message}`));
   if (lines.length === 0) lines.push('Everything is in order.');
+  if (checked.height > checked.finalHeight)
+    lines.push(`The node stopped before it recorded whether block ${checked.height} is final. It was checked too.`);
   if (!complete) lines.push('Verification stopped early, so there may be more problems.');
   output.answer(verification, () => [indentedText(checked), ...lines].join('\n'));
   const [first] = findings;

@@ -1,10 +1,10 @@
 /** Executes the blocks of a store again, from the genesis on, and collects the findings of all audits. */
 
 import { setImmediate } from 'node:timers/promises';
+import { finalityDepthOf } from '../../consensus/own-params.ts';
 import { engines } from '../../consensus/registry.ts';
 import type { Rules } from '../../ledger/admission.ts';
-import type { Chain } from '../../ledger/chain.ts';
-import { createChain } from '../../ledger/chain.ts';
+import { type Chain, createChain } from '../../ledger/chain.ts';
 import { epochOf } from '../../ledger/chain-config.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import type { ImportedState } from '../../ledger/genesis/imported-state.ts';
@@ -13,7 +13,7 @@ import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import type { Hash, Height } from '../../ledger/types/ids.ts';
+import type { BlockId, Hash, Height } from '../../ledger/types/ids.ts';
 import { headerFault } from '../../ledger/types/work/header-rule.ts';
 import { isDamage } from '../home/disk-faults.ts';
 import { executeGenesis } from '../state/resume.ts';
@@ -25,8 +25,13 @@ import type { SignatureAudit } from './signature-audit.ts';
 
 export interface Verification {
   readonly genesisId: Hash;
-  /** The last block that was executed. If `complete`, it is the last final one, in the database or in the log. */
+  /** The last block that was executed. If `complete`, this node has no later one that can be final. */
   readonly height: Height;
+  /**
+   * The last block that the database or the log records as final. A node answers clients before it logs that, so the
+   * blocks that it has voted for since are executed too.
+   */
+  readonly finalHeight: Height;
   readonly head: Hash;
   readonly stateRoot: Hash;
   readonly blocks: number;
@@ -97,11 +102,23 @@ export async function auditChain(
     return true;
   }
 
+  /** A block that is not valid cannot be final, so it is no finding. */
+  async function auditUndecided(): Promise<void> {
+    for (const block of undecidedBlocks(genesis, store, chain.final.id)) {
+      const { rulesVersion } = chain.final;
+      if (!chain.validate(block).ok) return;
+      chain.adopt(block.id, block.header.height);
+      transactions += block.transactions.length;
+      await signatures.add(block.header.height, block.transactions, rulesVersion);
+    }
+  }
+
   try {
     while (height <= last && findings.length + signatures.found() <= FINDINGS_MAX && (await auditBlock())) {
       onProgress(height, last);
       if (++height % BLOCKS_PER_TURN === 0) await setImmediate();
     }
+    if (height > last) await auditUndecided();
   } catch (error) {
     if (!isDamage(error)) throw error;
     report('UNREADABLE', error.message);
@@ -111,6 +128,7 @@ export async function auditChain(
   return {
     genesisId: genesisId(genesis),
     height: header.height,
+    finalHeight: last,
     head: id,
     stateRoot: header.stateRoot,
     blocks: header.height + 1,
@@ -118,6 +136,19 @@ export async function auditChain(
     complete: height > last && all.length <= FINDINGS_MAX,
     findings: all.slice(0, FINDINGS_MAX),
   };
+}
+
+/** The blocks after `final` that may be final although the log does not say so: those of the branch stored last. */
+function undecidedBlocks({ consensus }: Genesis, store: Store, final: BlockId): IdentifiedBlock[] {
+  const { pending } = store.recovered;
+  const byId = new Map(pending.map(block => [block.id, block]));
+  const depth = finalityDepthOf(engines.get(consensus.engine)!.spec, consensus.own);
+  for (const tip of pending.toReversed()) {
+    const branch = [tip];
+    while (byId.has(branch[0]!.header.parent)) branch.unshift(byId.get(branch[0]!.header.parent)!);
+    if (branch[0]!.header.parent === final) return branch.slice(0, Math.max(0, branch.length - depth));
+  }
+  return [];
 }
 
 function createExecutor({ genesis, first, chain }: AuditStart, report: Report) {

@@ -4,7 +4,7 @@ import { genesisId } from '../../ledger/genesis/genesis.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
 import { MODULE_APIS } from '../../modules/api.ts';
 import { MODULES } from '../../modules/rules.ts';
-import type { Home } from '../home/home.ts';
+import type { HomeFiles } from '../home/home.ts';
 import { stateCacheMb } from '../home/resources.ts';
 import { MIB } from '../limits.ts';
 import { indexesOf, loadModules } from '../rpc/module-api.ts';
@@ -17,7 +17,7 @@ import { openStore, type Store } from '../storage/store.ts';
  * {@link openStore}, and if writing fails meanwhile. `progress` reports a migration.
  */
 export async function withStore<T>(
-  { path, config, genesis, dataDirectory }: Pick<Home, 'path' | 'config' | 'genesis' | 'dataDirectory'>,
+  { path, config, genesis, dataDirectory }: HomeFiles,
   use: (store: Store, cache: StateCache, modules: readonly LedgerModule[]) => Promise<T>,
   progress: Progress = () => {},
 ): Promise<T> {

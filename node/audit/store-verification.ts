@@ -10,7 +10,7 @@ import { rulesOf } from '../../ledger/genesis/genesis.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
-import { type Home, loadHome } from '../home/home.ts';
+import { type Home, loadHomeFiles } from '../home/home.ts';
 import { loadImportedState } from '../home/imported-state.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { startVerificationPool, type VerificationPool } from '../signatures/verification-pool.ts';
@@ -27,14 +27,14 @@ const THREADS_MAX = 2;
 
 /**
  * Verifies the store of a stopped node: hash links, roots, signatures, certificates or work, and what the database has
- * derived from the blocks. Rejects with the faults of opening the store, NO_DATA, PRUNED or UNKNOWN_SUCCESSION.
+ * derived from the blocks. It needs no key, and leaves the record of votes alone. Rejects with the faults of opening the store, NO_DATA, PRUNED or UNKNOWN_SUCCESSION.
  */
 export async function verifyStore(
   home: string,
   onProgress: (height: Height, total: Height) => void,
   onMigration?: Progress,
 ): Promise<Verification> {
-  const opened = loadHome(home, process.env);
+  const opened = loadHomeFiles(home, process.env);
   const { genesis, dataDirectory } = opened;
   checkDirectoryOwner(dataDirectory);
   // Opening the store would create one.

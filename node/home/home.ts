@@ -31,22 +31,31 @@ export interface Home {
   readonly dataDirectory: string;
 }
 
+/** What it takes to read the data of a node. An auditor has no more. */
+export type HomeFiles = Pick<Home, 'path' | 'config' | 'genesis' | 'dataDirectory'>;
+
 /**
- * Reads and checks everything in a node's home. Throws a {@link FaultError} for the first problem. It applies
- * `crypto.wasm` to this process, so that the setting holds for every command that opens the node's data.
+ * Reads a home without its keys. Throws a {@link FaultError} for the first problem. It applies `crypto.wasm` to this
+ * process, so that the setting holds for every command that opens the node's data.
  */
-export function loadHome(home: string, environment: Environment): Home {
+export function loadHomeFiles(home: string, environment: Environment): HomeFiles {
   const path = resolve(home);
   const config = loadConfig(join(path, 'config.toml'), environment);
   if (!config.crypto.wasm) disableWasm();
   const genesis = loadGenesis(join(path, 'genesis.json'));
+  return { path, config, genesis, dataDirectory: resolve(path, config.storage.directory) };
+}
+
+/** Reads and checks everything in a node's home, as {@link loadHomeFiles} does. */
+export function loadHome(home: string, environment: Environment): Home {
+  const files = loadHomeFiles(home, environment);
+  const { path, config, genesis } = files;
   const unchecked = uncheckedFault(config, genesis.chainId);
   if (unchecked) throw new FaultError(unchecked);
   const retention = retentionFault(config.storage.retention, genesis.consensus.engine);
   if (retention) throw new FaultError(retention);
   if (config.validator.standby && config.validator.signer === null) throw standbyWithoutSigner();
-  const keys = loadKeys(path, config);
-  return { path, config, genesis, ...keys, dataDirectory: resolve(path, config.storage.directory) };
+  return { ...files, ...loadKeys(path, config) };
 }
 
 /**

@@ -1,6 +1,7 @@
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, globSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { sourceOf } from '../../../../ledger/build.ts';
 import { identify } from '../../../../ledger/crypto/ids.ts';
 import { EMPTY_ROOT } from '../../../../ledger/crypto/merkle.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
@@ -8,7 +9,7 @@ import { verifyStore } from '../../../../node/audit/store-verification.ts';
 import { nodeKey, putFrontier, SUBTREE_BLOCKS } from '../../../../node/storage/indexes/block-history.ts';
 import { BUCKET, type Bucket, heightKey, idKey, textKey } from '../../../../node/storage/level/database-keys.ts';
 import { type Level, type LevelBatch, openLevel } from '../../../../node/storage/level/level.ts';
-import { writeBlocks } from '../../../bench/certified-chain.ts';
+import { withChain, writeBlocks } from '../../../bench/certified-chain.ts';
 import { signTransfers } from '../../../bench/load.ts';
 import { createFundedNetwork } from '../../../support/funded-network.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
@@ -31,6 +32,7 @@ async function createStore(blocks: number, perBlock: number, isForged: (index: n
   const { home } = nodes[0]!;
   return {
     home,
+    transfers: (count: number) => signTransfers(genesis.chainId, senders, count),
     ids: all.map(each => each.id),
     findings: async () => (await verifyStore(home, () => {})).findings,
     async damage(change: (batch: LevelBatch, level: Level) => void) {
@@ -127,4 +129,31 @@ test.each(['data', 'data/level'])('refuses a home without %s, and does not creat
   rmSync(join(home, name), { recursive: true });
   await expect(findings()).rejects.toMatchObject({ code: 'NO_DATA' });
   expect(existsSync(join(home, name))).toBe(false);
+});
+
+test('checks the block that the node has voted for last, which may be final although the log does not say so', async () => {
+  const { home, transfers } = await createStore(1, 1);
+  const block = await withChain(home, async (chain, store) => {
+    const { id: parent, header, validators } = chain.final;
+    const request = { parent, time: header.time + 1, proposer: validators[0]!.key, seal: header.seal };
+    const { block } = chain.build(sourceOf([forge(transfers(2)[1]!)]), request)!;
+    await store.persist([], [block]);
+    return block;
+  });
+  const findings = [{ code: 'SIGNATURE_INVALID', height: 2 }];
+  expect(await verifyStore(home, () => {})).toMatchObject({ height: 2, finalHeight: 1, head: block.id, findings });
+});
+
+test('needs no key and no signer, and changes nothing that tells whether the key has voted', async () => {
+  const { home, findings } = await createStore(2, 1);
+  const record = { key: 'vote', value: Uint8Array.of(1) };
+  await withChain(home, (_, store) => store.persist([record], []));
+  const marks = () => globSync('**/{unused-key,validator.voted,generation}', { cwd: home });
+  const before = marks();
+  const away = join(home, '..', 'keys');
+  renameSync(join(home, 'keys'), away);
+  expect(await findings()).toEqual([]);
+  renameSync(away, join(home, 'keys'));
+  expect(marks()).toEqual(before);
+  expect(await withChain(home, async (_, store) => [...store.recovered.records.keys()])).toEqual([record.key]);
 });
