@@ -47,6 +47,11 @@ export const ERRORS = {
   },
   STORE_DAMAGED: { number: -32603, status: 500, hint: 'use another node: the log of this one says how to repair it' },
   DISK_FULL: { number: -32603, status: 500, hint: 'use another node, until the operator of this one has freed space' },
+  COPY_IN_HOME: {
+    number: -32603,
+    status: 500,
+    hint: 'the operator of this node moves data/sealed-KEY out of its home',
+  },
   STORE_FAILED: { number: -32603, status: 500, hint: 'use another node: the log of this one names the cause' },
 
   DUPLICATE: {

@@ -6,6 +6,7 @@
 import { withHandover } from '../consensus/handover/core.ts';
 import { FaultError } from '../ledger/types/errors.ts';
 import { MODULES } from '../modules/rules.ts';
+import { removeLeftovers } from './backup/leftovers.ts';
 import { unseal } from './backup/sealing.ts';
 import { createApiPorts, openApi, startGuard, startServices } from './composition/api.ts';
 import { createConsensus } from './composition/consensus.ts';
@@ -25,6 +26,7 @@ import { createLog, type Log, type LogLevel } from './log/log.ts';
 import { createMetrics, type Metrics } from './monitoring/metrics.ts';
 import { startMetricsServer } from './monitoring/metrics-server.ts';
 import { createRequestFaults } from './monitoring/request-faults.ts';
+import { watchWrites } from './monitoring/write-watch.ts';
 import { readiness } from './rpc/http/health.ts';
 import type { Service } from './rpc/services.ts';
 import { createScheduler } from './scheduling/scheduler.ts';
@@ -67,7 +69,9 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   const { onStop, restart, fatal } = lifecycle;
   const networkId = genesisId(genesis);
   const module = withHandover(engines.get(genesis.consensus.engine)!);
-  const requestFaults = createRequestFaults(log);
+  const writes = watchWrites(home.dataDirectory);
+  onStop(writes.stop);
+  const requestFaults = createRequestFaults(log, writes.note);
   const metrics: Metrics = createMetrics(() => ({
     ...ledger,
     ...consensus,
@@ -87,6 +91,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
     log,
     metrics,
     requestFaults,
+    writes,
     scheduler,
     services,
     onStop,
@@ -97,6 +102,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   // First, so that a mistake in its files does not cost the time of a start.
   const guard = await startGuard(context);
   const ledger = await openLedger(context);
+  await removeLeftovers(home.dataDirectory);
   await unseal(home.dataDirectory, home.nodeKey);
   const firstHeight = ledger.chain.final.header.height;
   const consensus = await createConsensus(context, ledger, votesLost);

@@ -123,6 +123,8 @@ async function restore(file: string, { home, output }: Context): Promise<void> {
   const isNew = listDirectory(home).length === 0;
   const restored = await withProgress(output, progress => restoreBackup(file, home, progress));
   if (isNew) hideFromGit(home);
+  for (const name of restored.lacking)
+    output.note(`${name} is not in the backup, and its blocks need it: get it from another node`);
   const hasKeys = existsSync(join(home, 'keys', 'node.key'));
   output.answer({ home, ...restored, hasKeys }, () =>
     [

@@ -5,6 +5,7 @@ import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { UplinkCapacity } from '../intake/pacer.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { Network } from '../network/network.ts';
+import type { Pauses } from '../read-index/pause-watch.ts';
 import type { ReadIndex } from '../read-index/read-index.ts';
 import type { Signer } from '../signer/signer.ts';
 import type { Standby } from '../standby/standby.ts';
@@ -14,6 +15,7 @@ export interface Agreement {
   readonly membership: Pick<Membership, 'members' | 'reachedValidators' | 'knownValidators' | 'abstainingValidators'>;
   /** null if the engine makes no certificates. */
   readonly readIndex: ReadIndex | null;
+  readonly pauses: Pauses;
   /** null unless this node is one of a standby pair. */
   readonly standby: Standby | null;
   /** The status of the consensus engine. A validator whose signer does not sign is not `voting`. */

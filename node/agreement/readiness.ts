@@ -67,6 +67,23 @@ const STALLED_DISK =
   'the disk does not finish a write, so this node neither votes nor stores blocks: check the disk that holds data/; ' +
   'the node continues by itself when the write is done';
 
+/** A store that cannot be written. */
+export interface Unwritable {
+  /** The name of its directory. */
+  readonly store: string;
+  readonly code: 'DISK_FULL' | 'STORE_FAILED';
+}
+
+const cannotWrite = ({ store, code }: Unwritable): string =>
+  (code === 'DISK_FULL'
+    ? `there is no space left to write data/${store}: free some on that disk; `
+    : `an access to data/${store} has failed: the log names the cause; `) +
+  'the node is ready again by itself when it can write there';
+
+export const PAUSED =
+  'this process or its machine was paused, and its peers have not confirmed since that it has all blocks; ' +
+  'the node continues by itself when they do';
+
 const withoutSigner = (fault: string): string =>
   `a validator that does not vote, because its signer does not sign: ${fault}; ` +
   'this node continues by itself once the signer that validator.signer names runs, has its key, and serves no other node';
@@ -75,6 +92,9 @@ const withoutSigner = (fault: string): string =>
 export const UNREADY_CODES = {
   STORE_DAMAGED: 'found damage in its stored blocks or state: an operator has to repair it',
   DISK_STALLED: 'has waited five seconds for a write of its log or database, and continues when that is done',
+  DISK_FULL: 'has no space left for one of its stores, and is ready again when there is some',
+  STORE_FAILED:
+    'cannot write one of its stores for another reason, such as permissions, and is ready again when it can',
   NO_SIGNER: 'gets no signatures from its signer, and does not vote',
   FORKED: 'follows another chain than the rest of the network: an operator has to act',
   NO_PEERS: 'is connected to no other node',
@@ -86,6 +106,7 @@ export const UNREADY_CODES = {
   NOT_VOTING: 'is new or has no record of its votes, and waits for blocks of the other validators',
   VOTES_LOST: 'has no record of its votes, and hears no quorum of validators that have theirs: an operator has to act',
   NO_PROGRESS: 'is connected to enough validators, but a block is overdue by a minute',
+  PAUSED: 'was frozen or suspended, and has not yet heard from its peers that it has all blocks',
   BEHIND: 'is more blocks behind than the request allows',
 } as const;
 
@@ -126,6 +147,9 @@ export interface ReadinessInput
   readonly writeWaitMs: Millis;
   /** Whether a read of stored data has failed on damage since the node started. */
   readonly isDamaged: boolean;
+  readonly unwritable: Unwritable | null;
+  /** Whether this node may have missed blocks while it was paused. */
+  readonly isStale: boolean;
 }
 
 const reason = (code: UnreadyReason['code'], message: string): UnreadyReason => ({ code, message });
@@ -135,8 +159,9 @@ export const unreadyReasons = (input: ReadinessInput): readonly UnreadyReason[] 
   [
     input.isDamaged ? reason('STORE_DAMAGED', DAMAGED) : null,
     input.writeWaitMs < WRITE_WAIT_MS_MAX ? null : reason('DISK_STALLED', STALLED_DISK),
+    input.unwritable && reason(input.unwritable.code, cannotWrite(input.unwritable)),
     input.signerFault === null ? null : reason('NO_SIGNER', withoutSigner(input.signerFault)),
-    inactiveReason(input),
+    inactiveReason(input) ?? (input.isStale ? reason('PAUSED', PAUSED) : null),
     hasLostVotes(input) ? reason('VOTES_LOST', VOTES_LOST) : null,
   ].filter(found => found !== null);
 

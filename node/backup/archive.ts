@@ -16,7 +16,7 @@ export const DESCRIPTION = 'quorate-backup.json';
 const CHECKSUMS = 'SHA256SUMS';
 /** A hundred bytes for each of a million files. */
 const CHECKSUMS_BYTES_MAX = 100 * 1024 * 1024;
-const READ_BYTES = 1024 * 1024;
+export const READ_BYTES = 1024 * 1024;
 
 export interface Entry {
   readonly name: string;

@@ -1,42 +1,36 @@
 /** Writes the backup of a node that runs or is stopped: see docs/backup.md. */
 
 import { once } from 'node:events';
-import { createWriteStream, existsSync } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import { withStore } from '../audit/stopped-node.ts';
-import { loadConfig } from '../home/config.ts';
-import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
-import { type Home, loadGenesis } from '../home/home.ts';
-import { STATE_FILE } from '../home/imported-state.ts';
+import { syncDirectory } from '../home/directory.ts';
+import { type HomeFiles, loadHomeFiles } from '../home/home.ts';
+import { isStateOf, STATE_FILE } from '../home/imported-state.ts';
 import { loadKey } from '../home/keys.ts';
-import { isRunning } from '../home/owner.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { bytesEntry, DESCRIPTION, type Entry, fileEntry, writeArchive } from './archive.ts';
 import { codeEntries, type SavedCode } from './code.ts';
 import { type Description, FORMAT, type Progress } from './description.ts';
+import { copyDirectory, removeLeftovers } from './leftovers.ts';
 import { copyLive } from './live-copy.ts';
+import { incomplete, neededFiles } from './needs.ts';
 import { isSealedDirectory, sealedEntry } from './sealing.ts';
+import { openServiceFiles } from './service-files.ts';
 
 /** A node that restarts meanwhile, or installs a snapshot, can spoil a copy. */
 const COPIES_MAX = 3;
 /** By then a running node has logged that a block is final, also on a slow disk. */
 const DECISION_LOGGED_MS = 2_500;
-
-type Files = Pick<Home, 'path' | 'config' | 'genesis' | 'dataDirectory'>;
-
-/** Reads a home without its keys, which only a backup with private data needs. */
-function filesOf(home: string): Files {
-  const config = loadConfig(join(home, 'config.toml'), process.env);
-  const genesis = loadGenesis(join(home, 'genesis.json'));
-  return { path: home, config, genesis, dataDirectory: resolve(home, config.storage.directory) };
-}
+const DRAFT = '.quorate-draft';
+const DRAFT_IDLE_MS_MAX = 6 * 60 * 60_000;
 
 interface Written extends Description {
   readonly bytes: number;
@@ -44,25 +38,32 @@ interface Written extends Description {
   readonly modules: SavedCode;
 }
 
-/** Throws NO_DATA, BACKUP_EXISTS, BACKUP_FAILED, and the faults of the settings and of the store. */
+/**
+ * Throws NO_DATA, BACKUP_EXISTS, BACKUP_FAILED, and the faults of the settings and of the store. With BACKUP_INCOMPLETE,
+ * the backup is kept under another name: it may be the only one of this data.
+ */
 export async function writeBackup(
   home: string,
   file: string,
   withKeys: boolean,
   { stage, signal }: Progress,
 ): Promise<Written> {
-  const files = filesOf(home);
+  const files = loadHomeFiles(home, process.env);
   const { genesis, dataDirectory } = files;
   if (existsSync(file)) throw exists(file);
   if (!existsSync(dirname(file))) throw failed(`there is no directory ${dirname(file)}`, 'create it, or change --out');
   if (!hasDatabase(join(dataDirectory, 'level'))) throw noData(dataDirectory);
-  await removeAbandonedCopies(dataDirectory);
-  const copy = join(dataDirectory, `backup-${process.pid}`);
-  const draft = `${file}.${process.pid}.draft`;
+  await removeLeftovers(dataDirectory);
+  await removeAbandonedDrafts(dirname(file));
+  await using closing = new AsyncDisposableStack();
+  const copy = join(dataDirectory, copyDirectory(process.pid));
+  const draft = `${file}.${process.pid}${DRAFT}`;
   const output = createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true });
   try {
     await once(output, 'ready');
-    const { height, data, services } = await copyFinalData(files, copy);
+    const services = await openServiceFiles(dataDirectory, closing);
+    if (services === null) throw restless();
+    const { height, data, needs } = await copyFinalData(files, copy);
     const sealed = await privateEntries(home, dataDirectory, services);
     // After the data, so that it has whatever those blocks have run.
     const { entries: code, ...modules } = codeEntries(home);
@@ -73,9 +74,12 @@ export async function writeBackup(
       height,
       createdAt: new Date().toISOString(),
       withKeys,
+      needs,
     };
     const described = bytesEntry(DESCRIPTION, utf8(`${JSON.stringify(description, null, 2)}\n`));
-    const entries = [described, ...(await homeEntries(home, dataDirectory, withKeys)), ...code, ...data, ...sealed];
+    const entries = [described, ...(await homeEntries(files, withKeys)), ...code, ...data, ...sealed];
+    const lacking = needs.filter(needed => !entries.some(({ name }) => name === needed));
+    const target = lacking.length === 0 ? file : `${file}.incomplete`;
     const show = stage(
       'Writing the backup',
       entries.reduce((sum, { size }) => sum + size, 0),
@@ -86,8 +90,10 @@ export async function writeBackup(
       show(done);
     };
     await writeArchive(entries, output, wrote, signal);
-    await rename(draft, file);
+    if (existsSync(target)) throw exists(target);
+    await rename(draft, target);
     await syncDirectory(dirname(file));
+    if (lacking.length > 0) throw incomplete(target, lacking);
     return { ...description, bytes: (await stat(file)).size, hasCollections: sealed.length > 0, modules };
   } finally {
     output.destroy();
@@ -96,25 +102,25 @@ export async function writeBackup(
   }
 }
 
-/** The links of a backup that was killed would keep old files on the disk for ever. */
-async function removeAbandonedCopies(dataDirectory: string): Promise<void> {
-  for (const name of await readdir(dataDirectory)) {
-    const pid = Number(/^backup-(\d+)$/.exec(name)?.[1] ?? 0);
-    if (pid > 0 && (pid === process.pid || !isRunning(pid))) await rm(join(dataDirectory, name), { recursive: true });
+/** Nobody would expire these. Process ids do not tell whether one is abandoned: machines can share the directory. */
+async function removeAbandonedDrafts(directory: string): Promise<void> {
+  for (const name of (await readdir(directory).catch(() => [])).filter(name => name.endsWith(DRAFT))) {
+    const path = join(directory, name);
+    const changedAt = (await stat(path).catch(() => null))?.mtimeMs ?? Date.now();
+    if (Date.now() - changedAt > DRAFT_IDLE_MS_MAX) await rm(path).catch(() => {});
   }
 }
 
 interface Copied {
   readonly height: Height;
   readonly data: readonly Entry[];
-  /** The files of the services of modules, with names relative to `data/`. */
-  readonly services: readonly Entry[];
+  readonly needs: string[];
   /** Whether the next block may be final by this validator's own vote, which a backup does not keep. */
   readonly mayLackBlock: boolean;
 }
 
 /** A node answers clients before it logs that their block is final. If it decides alone, no other has that block. */
-async function copyFinalData(files: Files, copy: string): Promise<Copied> {
+async function copyFinalData(files: HomeFiles, copy: string): Promise<Copied> {
   const first = await copyData(files, copy);
   if (!first.mayLackBlock) return first;
   await rm(copy, { recursive: true });
@@ -131,31 +137,26 @@ async function copyFinalData(files: Files, copy: string): Promise<Copied> {
  * Copies the data, and opens the copy: that checks it, and deletes the record of votes. A validator that was restored
  * with old votes would take them for its last ones.
  */
-async function copyData(files: Files, copy: string, attempt = 1): Promise<Copied> {
+async function copyData(files: HomeFiles, copy: string, attempt = 1): Promise<Copied> {
   try {
     await mkdir(copy, { mode: 0o700 });
     const blobs = await copyLive(files.dataDirectory, copy);
-    if (blobs === null) throw failed('the database changes too often', 'try again when the node has less to do');
-    const { height, mayLackBlock } = await withStore({ ...files, dataDirectory: copy }, async store => {
+    if (blobs === null) throw restless();
+    const found = await withStore({ ...files, dataDirectory: copy }, async (store, cache, modules) => {
       const { replay, records, pending } = store.recovered;
       const last = replay.at(-1)?.block.header.height ?? store.final?.height ?? 0;
       const signers = (replay.at(-1)?.certificate ?? store.certificate(last))?.signatures ?? files.genesis.validators;
       const hasVoted = records.size > 0 && pending.some(({ transactions }) => transactions.length > 0);
       await store.clearRecords();
-      return { height: last, mayLackBlock: hasVoted && signers.length === 1 };
+      const needs = await neededFiles(files, store, cache, modules);
+      return { height: last, needs, mayLackBlock: hasVoted && signers.length === 1 };
     });
-    const filesIn = async (database: string): Promise<string[]> =>
-      (await levelFiles(join(copy, database))).filter(name => name !== 'blobs').map(name => `${database}/${name}`);
-    const level = await filesIn('level');
-    const services: Entry[] = [];
-    for (const service of (await readdir(copy)).filter(isServiceDirectory))
-      for (const path of await filesIn(service))
-        services.push(fileEntry(path, join(copy, path), (await stat(join(copy, path))).size));
+    const level = (await levelFiles(join(copy, 'level'))).filter(name => name !== 'blobs').map(name => `level/${name}`);
     const log = (await readdir(join(copy, 'log'))).map(name => `log/${name}`);
     const data: Entry[] = [];
     for (const path of [...log, ...level, ...blobs.keys()])
       data.push(fileEntry(`data/${path}`, join(copy, path), blobs.get(path) ?? (await stat(join(copy, path))).size));
-    return { height, data, services, mayLackBlock };
+    return { ...found, data };
   } catch (error) {
     await rm(copy, { recursive: true, force: true });
     const { syscall, code } = error as NodeJS.ErrnoException;
@@ -185,7 +186,7 @@ async function privateEntries(home: string, dataDirectory: string, services: rea
 const LINK_HINT = 'run it as the user of the node, and keep data/ on one file system that has hard links';
 
 /** The small files, which the node replaces as a whole, and the imported state, which never changes. */
-async function homeEntries(home: string, dataDirectory: string, withKeys: boolean): Promise<Entry[]> {
+async function homeEntries({ path: home, dataDirectory, genesis }: HomeFiles, withKeys: boolean): Promise<Entry[]> {
   const paths = new Map(['config.toml', 'genesis.json'].map(name => [name, join(home, name)]));
   for (const directory of ['auth', ...(withKeys ? ['keys'] : [])].filter(name => existsSync(join(home, name))))
     for (const found of await readdir(join(home, directory), { recursive: true, withFileTypes: true })) {
@@ -198,7 +199,8 @@ async function homeEntries(home: string, dataDirectory: string, withKeys: boolea
   const entries: Entry[] = [];
   for (const [name, path] of paths) entries.push(bytesEntry(name, await readFile(path)));
   const state = join(home, STATE_FILE);
-  if (existsSync(state)) entries.push(fileEntry(STATE_FILE, state, (await stat(state)).size));
+  if (existsSync(state) && (await isStateOf(genesis, createReadStream(state))))
+    entries.push(fileEntry(STATE_FILE, state, (await stat(state)).size));
   return entries;
 }
 
@@ -207,6 +209,8 @@ export const isHomeFile = (name: string): boolean =>
   /^(config\.toml|genesis\.json|(keys|auth\/\w+)\/\w[\w.-]*)$/.test(name);
 
 const failed = (message: string, hint: string): FaultError => new FaultError({ code: 'BACKUP_FAILED', message, hint });
+
+const restless = (): FaultError => failed('the database changes too often', 'try again when the node has less to do');
 
 const exists = (file: string): FaultError =>
   new FaultError({

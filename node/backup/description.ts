@@ -14,6 +14,8 @@ const schema = v.object({
   height: v.number(),
   createdAt: v.string(),
   withKeys: v.boolean(),
+  /** The files beside the data that its blocks need. Release 0.3.0 did not list them. */
+  needs: v.optional(v.array(v.string())),
 });
 
 export type Description = v.InferOutput<typeof schema>;

@@ -1,5 +1,5 @@
 /**
- * Copies the data of a node that may be running, without its help. The copy is what the node would find if it had been
+ * Copies the ledger of a node that may be running, without its help. The copy is what the node would find if it had been
  * killed at one moment, so the ordinary recovery opens it.
  *
  * Every file of the database and of the log only grows, or is deleted. So a hard link keeps its content, and its length
@@ -11,14 +11,12 @@
 import { constants, existsSync } from 'node:fs';
 import { copyFile, link, mkdir, readdir, readFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isServiceDirectory } from '../home/directory.ts';
-import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles, sharedTables } from '../storage/temporary-copy.ts';
 
 /** Each attempt only links what is new, so the later ones take a few milliseconds. */
-const ATTEMPTS_MAX = 200;
+export const ATTEMPTS_MAX = 200;
 
-const isGone = (error: NodeJS.ErrnoException): null | Promise<never> =>
+export const isGone = (error: NodeJS.ErrnoException): null | Promise<never> =>
   error.code === 'ENOENT' ? null : Promise.reject(error);
 
 /**
@@ -28,9 +26,7 @@ const isGone = (error: NodeJS.ErrnoException): null | Promise<never> =>
  */
 export async function copyLive(from: string, to: string): Promise<ReadonlyMap<string, number> | null> {
   const linked = new Set<string>();
-  const services = (await readdir(from)).filter(name => isServiceDirectory(name) && hasDatabase(join(from, name)));
-  for (const directory of ['level/blobs', 'log', ...services])
-    await mkdir(join(to, directory), { recursive: true, mode: 0o700 });
+  for (const directory of ['level/blobs', 'log']) await mkdir(join(to, directory), { recursive: true, mode: 0o700 });
 
   async function linkAll(directory: string, names: readonly string[]): Promise<void> {
     for (const path of names.map(name => `${directory}/${name}`).filter(path => !linked.has(path)))
@@ -49,9 +45,10 @@ export async function copyLive(from: string, to: string): Promise<ReadonlyMap<st
   }
 
   /** Returns the lengths of the database's files that are not shared; null if it has changed meanwhile. */
-  async function linkDatabase(level: string): Promise<Map<string, number> | null> {
+  async function linkDatabase(): Promise<Map<string, number> | null> {
+    const level = 'level';
     const before = await manifestOf(join(from, level));
-    if (level === 'level') await linkDependents();
+    await linkDependents();
     const names = (await levelFiles(join(from, level))).filter(name => name !== 'blobs').sort();
     await linkAll(level, names);
     const shared = sharedTables(names);
@@ -63,14 +60,10 @@ export async function copyLive(from: string, to: string): Promise<ReadonlyMap<st
     return lengths;
   }
 
-  const database: (readonly [string, number])[] = [];
-  for (const level of [...services, 'level']) {
-    let lengths: Map<string, number> | null = null;
-    for (let attempt = 0; lengths === null; attempt++) {
-      if (attempt === ATTEMPTS_MAX) return null;
-      lengths = await linkDatabase(level);
-    }
-    database.push(...lengths);
+  let database: Map<string, number> | null = null;
+  for (let attempt = 0; database === null; attempt++) {
+    if (attempt === ATTEMPTS_MAX) return null;
+    database = await linkDatabase();
   }
   await linkDependents();
   const below = (directory: string): string[] => [...linked].filter(path => path.startsWith(`${directory}/`));
@@ -81,7 +74,7 @@ export async function copyLive(from: string, to: string): Promise<ReadonlyMap<st
 }
 
 /** The name and the length of the manifest; null while it is being replaced. */
-async function manifestOf(database: string): Promise<string | null> {
+export async function manifestOf(database: string): Promise<string | null> {
   const name = (await readFile(join(database, 'CURRENT'), 'utf8')).trim();
   const found = await stat(join(database, name)).catch(isGone);
   return found && `${name} ${found.size}`;

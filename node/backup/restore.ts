@@ -1,17 +1,21 @@
 /** Restores a node from its backup: see docs/backup.md. */
 import { createReadStream, createWriteStream, existsSync, readFileSync } from 'node:fs';
-import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { publicKeyOf } from '#crypto';
-import { decodeText } from '../../client/text/decode-text.ts';
+import { decodeText, normaliseUtf8 } from '../../client/text/decode-text.ts';
+import { parseGenesis } from '../../ledger/genesis/file.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
+import { EMPTY } from '../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { withStore } from '../audit/stopped-node.ts';
 import { loadConfig, parseConfig } from '../home/config.ts';
 import { isServiceDirectory, syncDirectory } from '../home/directory.ts';
-import { loadGenesis } from '../home/home.ts';
-import { STATE_FILE } from '../home/imported-state.ts';
+import { loadGenesis, loadHomeFiles } from '../home/home.ts';
+import { isStateOf, STATE_FILE } from '../home/imported-state.ts';
 import { isCodeFile, matchesName } from '../home/installed-code.ts';
 import { removeUnusedFiles } from '../home/key-use.ts';
 import { loadKey } from '../home/keys.ts';
@@ -21,6 +25,8 @@ import { DESCRIPTION, damaged, type Entry, readArchive } from './archive.ts';
 import { isHomeFile } from './backup.ts';
 import { type BackedUpCode, CODE_MAC, type RestoredCode, restoreCode } from './code.ts';
 import { type Description, type Progress, parseDescription } from './description.ts';
+import { RESTORE_DIRECTORY } from './leftovers.ts';
+import { incomplete, neededFiles } from './needs.ts';
 import { hasFiles, isSealedDirectory, sealedDirectory, unseal } from './sealing.ts';
 
 const DATA_FILE = /^data\/(evidence|peers|(log|level|level\/blobs|(sealed-[\da-f]+\/)?module-[a-z]+)\/\w[\w.-]*)$/;
@@ -32,17 +38,26 @@ interface Checked {
   readonly description: Description;
   readonly homeFiles: ReadonlyMap<string, Buffer>;
   readonly code: BackedUpCode;
+  /** The names of the bundles and of the imported state, if they are intact. */
+  readonly intact: ReadonlySet<string>;
 }
 
 /** Reads the whole backup, and writes nothing. Throws NOT_A_BACKUP, BACKUP_DAMAGED and FORMAT_TOO_NEW. */
-export async function checkBackup(file: string, { stage, signal }: Progress): Promise<Checked> {
+async function readBackup(file: string, { stage, signal }: Progress): Promise<Checked> {
   const homeFiles = new Map<string, Buffer>();
   const codeFiles = new Map<string, Buffer>();
   let mac: Buffer | null = null;
   let description: Description | undefined;
   let homeBytes = 0;
+  let hasState = false;
 
   async function visit({ name, size, read }: Entry): Promise<void> {
+    if (name === STATE_FILE) {
+      const genesis = parseGenesis(normaliseUtf8(homeFiles.get('genesis.json') ?? EMPTY));
+      if (!genesis.ok) throw damaged(file, 'genesis.json is missing or not valid');
+      hasState = await isStateOf(genesis.value, read());
+      return;
+    }
     if (isStreamed(name)) {
       for await (const _ of read());
       return;
@@ -62,7 +77,28 @@ export async function checkBackup(file: string, { stage, signal }: Progress): Pr
   if (missing !== undefined) throw damaged(file, `${missing} is missing`);
   for (const [name, bytes] of codeFiles)
     if (!matchesName(name, bytes)) throw damaged(file, `${name} does not have the hash in its name`);
-  return { description: description!, homeFiles, code: { files: codeFiles, mac } };
+  const intact = new Set([...codeFiles.keys(), ...(hasState ? [STATE_FILE] : [])]);
+  return { description: description!, homeFiles, code: { files: codeFiles, mac }, intact };
+}
+
+/** Finds out what the blocks of a backup need that does not say so, by opening its ledger in a temporary directory. */
+async function findNeeds(file: string, { homeFiles, code }: Checked, progress: Progress): Promise<string[]> {
+  await using home = await mkdtempDisposable(join(tmpdir(), 'quorate-backup-'));
+  for (const [name, bytes] of [...homeFiles, ...code.files])
+    if (!name.startsWith('keys/')) await writeDurably(join(home.path, name), Buffer.from(bytes));
+  await extractData(file, home.path, progress, name => name === STATE_FILE || /^data\/(log|level)\//.test(name));
+  const files = { ...loadHomeFiles(home.path, {}), dataDirectory: home.path };
+  return await withStore(files, (store, cache, modules) => neededFiles(files, store, cache, modules));
+}
+
+/** Changes no home. Throws NOT_A_BACKUP, BACKUP_DAMAGED, FORMAT_TOO_NEW and BACKUP_INCOMPLETE. */
+export async function checkBackup(file: string, progress: Progress): Promise<Checked> {
+  const checked = await readBackup(file, progress);
+  const { needs: listed, format } = checked.description;
+  const needs = listed ?? (format < 3 ? [] : await findNeeds(file, checked, progress));
+  const lacking = needs.filter(name => !checked.intact.has(name));
+  if (lacking.length > 0) throw incomplete(file, lacking);
+  return checked;
 }
 
 export interface Restored extends Description {
@@ -71,14 +107,16 @@ export interface Restored extends Description {
   /** `sealed`: they wait for the node's key. `withheld`: they are of another node. `kept`: the home has newer ones. */
   readonly collections: 'none' | 'restored' | 'sealed' | 'withheld' | 'kept';
   readonly modules: RestoredCode;
+  /** What its blocks need, and neither the backup nor the home has. */
+  readonly lacking: readonly string[];
 }
 
 /**
  * Adds to `home` what it lacks, and replaces no file but installed code that was changed. Throws the faults of
- * {@link checkBackup}, DATA_EXISTS, WRONG_GENESIS and NOT_DATA_OWNER before it writes anything.
+ * {@link readBackup}, DATA_EXISTS, WRONG_GENESIS and NOT_DATA_OWNER before it writes anything.
  */
 export async function restoreBackup(file: string, home: string, progress: Progress): Promise<Restored> {
-  const { description, homeFiles, code } = await checkBackup(file, progress);
+  const { description, homeFiles, code, intact } = await readBackup(file, progress);
   const has = (name: string): boolean => existsSync(join(home, name));
   const config = has('config.toml')
     ? loadConfig(join(home, 'config.toml'), process.env)
@@ -107,10 +145,10 @@ export async function restoreBackup(file: string, home: string, progress: Progre
 
   let collections: Restored['collections'] = 'none';
   let modules: RestoredCode;
-  const draft = join(dataDirectory, 'restoring');
+  const draft = join(dataDirectory, RESTORE_DIRECTORY);
   await rm(draft, { recursive: true, force: true });
   try {
-    await extractData(file, draft, progress);
+    await extractData(file, draft, progress, isStreamed);
     modules = await restoreCode(home, code, ownKey);
     for (const [name, bytes] of homeFiles) if (!kept.includes(name)) await writeDurably(join(home, name), bytes);
     await restoreStateFile(join(draft, STATE_FILE), join(home, STATE_FILE));
@@ -132,13 +170,19 @@ export async function restoreBackup(file: string, home: string, progress: Progre
   } finally {
     await rm(draft, { recursive: true, force: true });
   }
-  return { ...description, kept, collections, modules };
+  const lacking = (description.needs ?? []).filter(name => !intact.has(name) && !has(name));
+  return { ...description, kept, collections, modules, lacking };
 }
 
-async function extractData(file: string, to: string, { stage, signal }: Progress): Promise<void> {
+async function extractData(
+  file: string,
+  to: string,
+  { stage, signal }: Progress,
+  isWanted: (name: string) => boolean,
+): Promise<void> {
   const directories = new Set<string>();
   async function visit({ name, read }: Entry): Promise<void> {
-    if (!isStreamed(name)) {
+    if (!isStreamed(name) || !isWanted(name)) {
       for await (const _ of read());
       return;
     }

@@ -6,7 +6,7 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { createWriteStream, existsSync, readdirSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
@@ -57,8 +57,7 @@ async function unsealFile(nodeKey: SecretKey, name: string, from: string, to: st
 }
 
 async function unsealDatabase(nodeKey: SecretKey, sealed: string, service: string, to: string): Promise<void> {
-  await rm(to, { recursive: true, force: true });
-  await mkdir(to, { mode: 0o700 });
+  await mkdir(to, { recursive: true, mode: 0o700 });
   for (const file of await readdir(join(sealed, service))) {
     const from = join(sealed, service, file);
     await unsealFile(nodeKey, `${service}/${file}`, from, join(to, file)).catch(error => {
@@ -75,14 +74,20 @@ async function unsealDatabase(nodeKey: SecretKey, sealed: string, service: strin
  */
 export async function unseal(dataDirectory: string, nodeKey: SecretKey): Promise<void> {
   const sealed = join(dataDirectory, sealedDirectory(publicKeyOf(nodeKey)));
-  if (!existsSync(sealed)) return;
-  const draft = join(dataDirectory, 'unsealing');
-  for (const service of await readdir(sealed)) {
-    if (hasFiles(join(dataDirectory, service))) continue;
-    await unsealDatabase(nodeKey, sealed, service, draft);
-    await rename(draft, join(dataDirectory, service));
-    await syncDirectory(dataDirectory);
-    await rm(join(sealed, service), { recursive: true });
+  const drafts = join(dataDirectory, 'unsealing');
+  const draftOf = (service: string): string => join(drafts, basename(sealed), service);
+  for (const service of existsSync(sealed) ? await readdir(sealed) : []) {
+    const database = join(dataDirectory, service);
+    const files = join(draftOf(service), 'files');
+    if (!hasFiles(database)) {
+      await rm(files, { recursive: true, force: true });
+      await unsealDatabase(nodeKey, sealed, service, files);
+      await rename(files, database);
+      await syncDirectory(dataDirectory);
+    }
+    // The emptied draft shows, also after a crash, that the database has come from this copy.
+    if (existsSync(draftOf(service)) && !existsSync(files)) await rm(join(sealed, service), { recursive: true });
   }
-  if (!hasFiles(sealed)) await rm(sealed, { recursive: true });
+  if (!hasFiles(sealed)) await rm(sealed, { recursive: true, force: true });
+  await rm(drafts, { recursive: true, force: true });
 }

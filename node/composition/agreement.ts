@@ -8,7 +8,7 @@ import { powerOf } from '../../consensus/quorum.ts';
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
 import { type CertificateRule, quorumForEngine } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
-import type { Height, PublicKey } from '../../ledger/types/ids.ts';
+import { type Height, height as heightCodec, type PublicKey } from '../../ledger/types/ids.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import type { Agreement } from '../agreement/agreement.ts';
 import { createBlockCompletion } from '../agreement/block-completion.ts';
@@ -31,6 +31,7 @@ import { createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.t
 import { type Builder, createBuilder } from '../proposer/builder.ts';
 import { createMiner, type Miner } from '../proposer/miner.ts';
 import { createPendingWork, workIn } from '../proposer/pending-work.ts';
+import { type PauseWatch, watchPauses } from '../read-index/pause-watch.ts';
 import { createReadIndex, progress, READ_TIMEOUT_MS, type ReadIndex } from '../read-index/read-index.ts';
 import { executeNextSuccession } from '../state/resume.ts';
 import { askOnce } from '../sync/client.ts';
@@ -60,6 +61,31 @@ const setUpReadIndex = (rule: CertificateRule, { chain, engine, network, claimHe
       const peer = network.peerOf(validator);
       if (peer) claimHeight(peer.key, height);
     },
+  });
+
+const setUpPauseWatch = (
+  { home, chain, inForce, clock }: AgreementPorts,
+  network: Pick<Network, 'peers' | 'request'>,
+  claimHeight: Syncing['claimHeight'],
+): PauseWatch =>
+  watchPauses({
+    rule: inForce.rule,
+    final: () => ({
+      height: chain.final.header.height,
+      time: chain.final.header.time,
+      validators: chain.final.validators,
+    }),
+    // The other node of a pair may have taken over.
+    self: home.config.validator.standby ? null : (home.validator?.self ?? null),
+    peers: () => network.peers().map(({ key, hello }) => ({ key, validator: hello.validator?.key ?? null })),
+    async askHeight(peer) {
+      const bytes = await askOnce(network.request, peer, { type: 'height' }, READ_TIMEOUT_MS);
+      const answer = bytes && decode(heightCodec, bytes);
+      return answer?.ok ? answer.value : null;
+    },
+    claimHeight,
+    // The network clock goes by the monotonic one until it has been compared again.
+    latestBlockTime: () => Math.max(clock.now(), Date.now()) + inForce.params.driftMs,
   });
 
 /** Closing a connection discards what it has not sent, such as the news that this node leaves. */
@@ -138,7 +164,13 @@ function createParts(ports: AgreementPorts) {
   });
   const { envelopes, post, now, certified } = engine;
   const timer = createBlockTimer(ports, now);
-  const peers: Peers = setUpPeers(ports, { engine, held, incoming: () => incoming, sync: () => sync });
+  const peers: Peers = setUpPeers(ports, {
+    engine,
+    held,
+    incoming: () => incoming,
+    sync: () => sync,
+    pauses: () => pauses,
+  });
   const { network, outages } = peers;
   const finality = createFinality({
     chain,
@@ -167,6 +199,7 @@ function createParts(ports: AgreementPorts) {
     },
   });
   const readIndex = rule && setUpReadIndex(rule, { chain, engine, network, claimHeight: sync.claimHeight });
+  const pauses: PauseWatch = setUpPauseWatch(ports, network, sync.claimHeight);
   const { miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer });
   const complete = createBlockCompletion({ request: network.request, held, compacts, incoming, fatal });
   const blocks = { held, compacts, complete };
@@ -208,14 +241,15 @@ function createParts(ports: AgreementPorts) {
     builder.finalised(block.block);
     ports.finalised(block, timer.timesOf(block.block));
     readIndex?.finalised();
+    pauses.finalised();
   }
 
-  return { engine, peers, sync, incoming, miner, pendingWork, readIndex };
+  return { engine, peers, sync, incoming, miner, pendingWork, readIndex, pauses };
 }
 
 export function createAgreement(ports: AgreementPorts): Agreement {
   const { home, inForce, chain, fatal } = ports;
-  const { engine, peers, sync, incoming, miner, pendingWork, readIndex } = createParts(ports);
+  const { engine, peers, sync, incoming, miner, pendingWork, readIndex, pauses } = createParts(ports);
   const { network, membership, clockSync } = peers;
   const { networkHeight, forkDetector } = sync;
   const absent = trackAbsent(engine.missing, inForce.params, () => performance.now());
@@ -224,6 +258,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     network,
     membership,
     readIndex,
+    pauses,
     standby: engine.standby,
     status: engine.status,
     now: engine.now,
@@ -251,6 +286,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     async stop() {
       engine.stop();
       readIndex?.stop();
+      pauses.stop();
       clockSync.stop();
       peers.exchange.stop();
       await sync.stop();

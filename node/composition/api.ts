@@ -3,6 +3,8 @@
 import { join } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import type { Fault } from '../../ledger/types/errors.ts';
+import { removeCopies } from '../backup/leftovers.ts';
+import { serviceDirectory } from '../home/directory.ts';
 import { listenFault } from '../home/listen-fault.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
 import { nodeReader, poolReader, submitter } from '../rpc/adapters.ts';
@@ -29,7 +31,16 @@ export function startServices(context: Context, { state }: Ledger, { reader: cha
   };
   for (const { name, start } of context.modules.apis) {
     if (start === undefined) continue;
-    const service = startService(name, start, { ...own, chain, state, scheduler, config, genesis, dataDirectory });
+    const service = startService(name, start, {
+      ...own,
+      chain,
+      state,
+      scheduler,
+      config,
+      genesis,
+      dataDirectory,
+      removeCopies: () => removeCopies(dataDirectory, serviceDirectory(name), own.nodeKey),
+    });
     services.set(name, service);
     onStop(() => service.stop());
   }
@@ -52,6 +63,7 @@ export function createApiPorts(context: Context, ledger: Ledger, consensus: Cons
     overdueMs,
     uncheckedSignatures: home.config.bench.uncheckedSignatures,
     damageFound: requestFaults.damageFound,
+    unwritable: context.writes.unwritable,
   });
   return {
     ledgerModules: context.modules.rules,
@@ -61,7 +73,7 @@ export function createApiPorts(context: Context, ledger: Ledger, consensus: Cons
     pool: poolReader(pool),
     prover: prover({ genesis: home.genesis, spec, chain, versions, store, scheduler }),
     node,
-    lag: watchLag(consensus.reader, node),
+    lag: watchLag(consensus.reader, node, agreement.pauses),
     scheduler,
     services: context.services,
     log: context.log,

@@ -6,6 +6,7 @@ import type { Lifecycle } from '../lifecycle.ts';
 import type { Log, LogLevel } from '../log/log.ts';
 import type { Metrics } from '../monitoring/metrics.ts';
 import type { createRequestFaults } from '../monitoring/request-faults.ts';
+import type { WriteWatch } from '../monitoring/write-watch.ts';
 import type { ModuleApi } from '../rpc/module-api.ts';
 import type { Service } from '../rpc/services.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
@@ -19,6 +20,7 @@ export interface Context extends Pick<Lifecycle, 'onStop' | 'restart' | 'fatal'>
   readonly log: Log & LogLevel;
   readonly metrics: Metrics;
   readonly requestFaults: ReturnType<typeof createRequestFaults>;
+  readonly writes: WriteWatch;
   readonly scheduler: Scheduler;
   /** Filled once the network runs. */
   readonly services: Map<string, Service>;

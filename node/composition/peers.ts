@@ -31,6 +31,7 @@ import { openAddressBook } from '../network/peers/address-book.ts';
 import type { PeerGroup } from '../network/peers/gate.ts';
 import type { NetworkHandlers, Peer } from '../network/ports.ts';
 import type { Verdict } from '../network/transport.ts';
+import type { Pauses } from '../read-index/pause-watch.ts';
 import { progress } from '../read-index/read-index.ts';
 import { canTrustMembers } from '../signatures/client-signatures.ts';
 import { answerSync, type BlockSource, isBulk } from '../sync/server.ts';
@@ -54,6 +55,7 @@ export interface PeerParts {
   /** These need the network, so they are created later. They are not asked for before its start. */
   incoming(): Incoming;
   sync(): Syncing;
+  pauses(): Pauses;
 }
 
 type NetworkBindings = Pick<NetworkHandlers, 'peerUp' | 'peerDown'> &
@@ -96,6 +98,17 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
     },
     snapshots: bindings.snapshots,
   };
+
+  /**
+   * An observer that was paused with this node must not take its old height for the present. Validators are told it: they
+   * ask a quorum, and would otherwise wait for each other.
+   */
+  function sourceFor(peer: PublicKey): BlockSource {
+    const isUnsure = parts.pauses().confirmation() !== null || parts.pauses().isStale();
+    return isUnsure && nodes.get(chain.final.tree, peer)?.role !== 'validator'
+      ? { ...source, finalHeight: undefined }
+      : source;
+  }
 
   async function handleMessage(
     kind: Topic | 'members',
@@ -149,7 +162,7 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
       request: (question, from, signal) =>
         ports.answerForService?.(question, from.key) ??
         answerSync(
-          source,
+          sourceFor(from.key),
           question,
           signal,
           ports.scheduler,

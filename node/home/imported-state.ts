@@ -1,4 +1,5 @@
 /** The file beside a genesis that has its imported state. Only a node that builds block 0 reads it. */
+import { createHash } from 'node:crypto';
 import { constants, copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sha256Hex } from '#crypto';
@@ -36,6 +37,16 @@ export function readStateFile(path: string, expected: Hash): Bytes {
     hint: COPY_HINT,
     data: { path },
   });
+}
+
+/** Whether this is the content of the file that the genesis names. */
+export async function isStateOf(
+  { evm }: Genesis,
+  content: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<boolean> {
+  const hash = createHash('sha256');
+  for await (const chunk of content) hash.update(chunk);
+  return hash.digest('hex') === evm?.state?.hash;
 }
 
 /** null if the genesis imports nothing. Throws the faults of {@link readStateFile}, and GENESIS_STATE_INVALID. */

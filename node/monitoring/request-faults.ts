@@ -13,12 +13,13 @@ export interface RequestFaults {
   damageFound(): number;
 }
 
-export function createRequestFaults(log: Log): RequestFaults {
+export function createRequestFaults(log: Log, onFault: (error: unknown) => void = () => {}): RequestFaults {
   /** Anyone can repeat a failing request until the log has filled the disk. */
   const shouldLog = createLogThrottle();
   let damageFound = 0;
   return {
     record(what, error) {
+      onFault(error);
       if (isDamage(error)) damageFound++;
       if (shouldLog(`${what} ${kindOf(error)}`))
         log.error({ what, error }, 'a request failed because of a fault in this node');

@@ -14,7 +14,7 @@ export const progress = struct({ final: height, voted: height });
 export type Progress = TypeOf<typeof progress>;
 
 export interface ReadIndexPorts {
-  readonly rule: CertificateRule;
+  readonly rule: Pick<CertificateRule, 'quorum'>;
   /** The final height of this node, and the validators that decide the next block. */
   final(): { readonly height: Height; readonly validators: ValidatorSet };
   /** Asks a validator, which may be this node. null: it has not answered in time. Must not reject. */

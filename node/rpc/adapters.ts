@@ -19,7 +19,7 @@ import type { Hash, Height, Millis, NodeId, PublicKey, TransactionId } from '../
 import type { FinalReceipt, Receipt } from '../../ledger/types/receipt.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { Agreement } from '../agreement/agreement.ts';
-import { unreadyReasons } from '../agreement/readiness.ts';
+import { type Unwritable, unreadyReasons } from '../agreement/readiness.ts';
 import { registeredValidators } from '../agreement/registered-validators.ts';
 import { type NetworkClock, nextBlockTime } from '../clock.ts';
 import { finalityText } from '../engines.ts';
@@ -283,7 +283,7 @@ export interface NodeParts {
   readonly inForce: Pick<InForce, 'rule'>;
   readonly agreement: Pick<
     Agreement,
-    'status' | 'network' | 'membership' | 'standby' | 'heightOf' | 'forkReason' | 'signerFault'
+    'status' | 'network' | 'membership' | 'standby' | 'heightOf' | 'forkReason' | 'signerFault' | 'pauses'
   >;
   readonly evidence: readonly Evidence[];
   readonly uncheckedSignatures: boolean;
@@ -292,6 +292,7 @@ export interface NodeParts {
   overdueMs(): Millis;
   /** How many API calls have failed on damaged data in the store. */
   damageFound(): number;
+  unwritable(): Unwritable | null;
 }
 
 export function nodeReader(parts: NodeParts): NodeReader {
@@ -337,6 +338,8 @@ export function nodeReader(parts: NodeParts): NodeReader {
         overdueMs: overdueMs(),
         writeWaitMs: parts.store.writeWaitMs(),
         isDamaged: parts.damageFound() > 0,
+        unwritable: parts.unwritable(),
+        isStale: agreement.pauses.isStale(),
       }),
   };
 }

@@ -50,6 +50,9 @@ type Answer = Result<unknown, Fault>;
 /** A proof names its own height and time, so it passes for nothing else. */
 const STATE_PROOF = 'state_getProof';
 
+/** It is never refused, but says whether the node is current. */
+const STATUS = 'chain_getStatus';
+
 const byName = ({ positions }: Method, given: Params): Readonly<Record<string, unknown>> =>
   Array.isArray(given)
     ? Object.fromEntries(positions.map(([name], i) => [name, given[i]]))
@@ -77,8 +80,16 @@ async function callLagging(
 export function withConsistency(method: Method, ports: ConsistencyPorts): Method {
   const { lag, readIndex } = ports;
   const isChecked = method.name !== STATE_PROOF && subjectOf(method.name, {}) !== 'nothing';
-  const callCurrent = (given: Params, context: CallContext): Awaitable<Answer> =>
-    !isChecked || lag.isCurrent() ? method.call(given, context) : callLagging(method, given, context, ports);
+  function callCurrent(given: Params, context: CallContext): Awaitable<Answer> {
+    if (isChecked && (lag.confirmation() !== null || !lag.isCurrent()))
+      return callLagging(method, given, context, ports);
+    const confirmation = method.name === STATUS ? lag.confirmation() : null;
+    if (confirmation === null) return method.call(given, context);
+    return confirmation.then(() =>
+      resumeCall(context, () => (context.isCancelled ? err(cancelled()) : method.call(given, context))),
+    );
+  }
+
   if (!readsLedger(method.name)) return { ...method, local: method, call: callCurrent };
   const isDeclared = 'consistency' in method.params.entries;
   const positions = isDeclared ? method.positions : [...method.positions, ['consistency']];

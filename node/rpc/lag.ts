@@ -1,7 +1,8 @@
-/** Finds out whether this node knows that its state may be old. Unlike the read index, it asks nobody. */
+/** Finds out whether this node knows that its state may be old. Unless it was paused, it asks nobody. */
 import type { Fault } from '../../ledger/types/errors.ts';
-import type { UnreadyReason } from '../agreement/readiness.ts';
+import { PAUSED, type UnreadyReason } from '../agreement/readiness.ts';
 import { fault } from '../errors.ts';
+import type { Pauses } from '../read-index/pause-watch.ts';
 import type { CallContext } from './call-context.ts';
 import type { ChainReader, NodeReader } from './ports.ts';
 
@@ -22,7 +23,10 @@ const LAGGING_CACHE_MS = 10;
 /** How long a read waits for missing blocks. A busy node is often a few blocks behind for a moment. */
 const CATCH_UP_MS = 1_000;
 
-export interface Lag {
+const NO_PAUSES: Pauses = { confirmation: () => null, isStale: () => false };
+
+export interface Lag extends Pick<Pauses, 'confirmation'> {
+  /** Holds only once the `confirmation` is over. */
   isCurrent(): boolean;
   /** Waits briefly for the blocks that this node knows of. Returns NOT_CURRENT if it lacks them, or is cut off. */
   awaitCurrent(context: Pick<CallContext, 'signal' | 'caller'>): Promise<Fault | null>;
@@ -31,6 +35,7 @@ export interface Lag {
 export function watchLag(
   chain: Pick<ChainReader, 'syncStatus' | 'finalHeight' | 'waitForBlock'>,
   node: Pick<NodeReader, 'unreadyReasons'>,
+  pauses: Pauses = NO_PAUSES,
 ): Lag {
   let validUntil = Number.NEGATIVE_INFINITY;
   let isCurrent = true;
@@ -52,8 +57,13 @@ export function watchLag(
     });
 
   return {
-    isCurrent: check,
+    confirmation: pauses.confirmation,
+    isCurrent: () => check() && !pauses.isStale(),
     async awaitCurrent({ signal, caller }) {
+      check();
+      // A pause that begins while this call waits does not concern it.
+      if (outOfTouch === undefined && !((await pauses.confirmation()) ?? !pauses.isStale()))
+        return refusal('PAUSED', PAUSED);
       if (check()) return null;
       if (outOfTouch !== undefined) return refusal(outOfTouch.code, outOfTouch.message);
       const endsAt = performance.now() + CATCH_UP_MS;

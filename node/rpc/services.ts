@@ -29,6 +29,8 @@ interface SharedPorts extends Pick<Reporter, 'recordError'> {
   readonly home: string;
   readonly config: Home['config'];
   readonly genesis: Home['genesis'];
+  /** Must be awaited before an erasure counts as done: backups and restores can leave copies of the database. */
+  removeCopies(): Promise<void>;
 }
 
 export interface ServicePorts extends SharedPorts {

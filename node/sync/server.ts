@@ -27,7 +27,7 @@ export interface BlockSource {
   recentBlock?(id: BlockId): IdentifiedBlock | null;
   /** The response to a `peers` request. */
   peersAnswer?(): Bytes;
-  finalHeight?(): Height;
+  readonly finalHeight?: (() => Height) | undefined;
   /** The response to a `progress` request; null unless this node votes. */
   progressAnswer?(): Bytes | null;
   /** null if the engine makes no certificates, because a snapshot could not be verified then. */

@@ -104,7 +104,7 @@ export function startHost(ports: ServicePorts): Host {
       case 'commit':
         return store.database.commit(effect.change);
       case 'shred':
-        return store.database.shred(effect.prefixes);
+        return store.database.shred(effect.prefixes).then(ports.removeCopies);
       case 'ask':
         return ask(effect);
       case 'gather':

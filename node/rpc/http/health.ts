@@ -47,11 +47,14 @@ const UNREADY_CACHE_MS = 10;
  */
 export function finalHeightHeader(chain: ChainReader, node: NodeReader): () => () => string {
   let checkedAt = Number.NEGATIVE_INFINITY;
+  let checkedTime = 0;
   let wasReady = false;
   function isReady(): boolean {
-    const now = performance.now();
-    if (now - checkedAt < (wasReady ? READY_CACHE_MS : UNREADY_CACHE_MS)) return wasReady;
-    checkedAt = now;
+    // Both clocks: the monotonic one stands still while the machine is suspended.
+    const ageMs = Math.max(performance.now() - checkedAt, Date.now() - checkedTime);
+    if (ageMs < (wasReady ? READY_CACHE_MS : UNREADY_CACHE_MS)) return wasReady;
+    checkedAt = performance.now();
+    checkedTime = Date.now();
     // A node that keeps up may lack a block that was just made. The last block of one that catches up may be old.
     wasReady = readiness(chain, node, wasReady ? BLOCKS_BEHIND_DEFAULT : 0).ready;
     return wasReady;

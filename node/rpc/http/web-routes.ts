@@ -78,6 +78,7 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
     async (request, reply) => {
       const context = contextOf(request, reply);
       const query = queryOf(request);
+      await lag.confirmation();
       // Read the time before the page is rendered: the page may miss what is recorded meanwhile.
       const isSignedIn = ports.guard.needsToken && cookieToken(request.raw) !== null;
       const layout = { ...layoutOf(request.url, query), isSignedIn };
@@ -143,17 +144,18 @@ function queryOf({ params, query }: FastifyRequest): Query {
   return Object.fromEntries(Object.entries(given).map(([name, value]) => [name, [value].flat()[0]]));
 }
 
-function serveHealth(app: FastifyInstance, { chain, node }: PagePorts): void {
+function serveHealth(app: FastifyInstance, { chain, node, lag }: PagePorts): void {
   const open = { config: { needs: 'nothing' } } as const;
   app.get('/health/live', open, () => ({ live: true }));
 
-  app.get<{ Querystring: Record<string, unknown> }>('/health/ready', open, (request, reply) => {
+  app.get<{ Querystring: Record<string, unknown> }>('/health/ready', open, async (request, reply) => {
     const maxBlocksBehind = parseMaxBlocksBehind(request.query.maxBlocksBehind);
     if (maxBlocksBehind === null)
       return sendError(
         reply,
         fault('INVALID_PARAMS', 'maxBlocksBehind must be a number', { hint: 'such as ?maxBlocksBehind=2' }),
       );
+    await lag.confirmation();
     const answer = readiness(chain, node, maxBlocksBehind);
     return reply.code(answer.ready ? 200 : 503).send(answer);
   });

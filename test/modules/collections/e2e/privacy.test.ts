@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { stopNode } from '../../../../cli/network/process.ts';
@@ -12,7 +14,8 @@ import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { type CollectionClient, consent } from '../../../../modules/collections/client/index.ts';
 import { signAccess } from '../../../../modules/collections/client/signing.ts';
-import { unseal } from '../../../../node/backup/sealing.ts';
+import { sealedDirectory, unseal } from '../../../../node/backup/sealing.ts';
+import { openServiceFiles } from '../../../../node/backup/service-files.ts';
 import { loadKey } from '../../../../node/home/keys.ts';
 import { runCommand } from '../../../e2e/command-line.ts';
 import { callNode, kill, start, stopAll, type TestNode } from '../../../e2e/network.ts';
@@ -196,4 +199,37 @@ it('concurrent writes each reach the quorum, and replace what their own key had'
     for (const written of await Promise.all(atOnce.map(key => client.put(key, key))))
       expect(unwrap(written).members).toHaveLength(2);
   expect(await Promise.all(atOnce.map(key => textsOf(writer, key)))).toEqual(atOnce.map(key => [key]));
+});
+
+it('a purge leaves no copy in the home, whatever a backup or a restore has left or still reads', async context => {
+  const { clientOf, nodes } = await startCollection(context, 2);
+  const node = nodes[0]!;
+  const data = join(node.home, 'data');
+  const database = join(data, 'module-collections');
+  const writer = clientOf(0);
+  const [marker, kept] = [newMarker(), newMarker()];
+  unwrap(await writer.put('person', marker));
+  unwrap(await writer.put('other', kept));
+
+  // The purge comes after the backup has taken its files, and before it reads them.
+  await using closing = new AsyncDisposableStack();
+  const entries = (await openServiceFiles(data, closing))!;
+  for (const left of [`backup-${process.pid}`, 'restoring'])
+    cpSync(database, join(data, left, 'module-collections'), { recursive: true });
+  unwrap(await writer.purge('person'));
+  expect(filesWith(node.home, marker)).toEqual([]);
+  const contents = await Promise.all(entries.map(({ read }) => buffer(Readable.from(read()))));
+  expect(contents.map(({ length }) => length)).toEqual(entries.map(({ size }) => size));
+  expect(Buffer.concat(contents).includes(kept)).toBe(true);
+
+  // An encrypted copy may have what the database lacks, unless the database was made from it.
+  const sealed = sealedDirectory(publicKeyOf(loadKey(join(node.home, 'keys', 'node.key'))));
+  cpSync(database, join(data, sealed, 'module-collections'), { recursive: true });
+  expect(codeOf(await writer.purge('other'))).toBe('COPY_IN_HOME');
+  await stopNode(node.home);
+  mkdirSync(join(data, 'unsealing', sealed, 'module-collections'), { recursive: true });
+  await start(node);
+  expect(readdirSync(data).join()).not.toMatch(/seal/);
+  await eventually('it is confirmed', async () => (await writer.purge('other')).ok);
+  expect(filesWith(node.home, kept)).toEqual([]);
 });

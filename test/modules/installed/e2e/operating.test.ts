@@ -39,6 +39,14 @@ const filesIn = (home: string): string[] => readdirSync(join(home, 'modules')).m
 const restore = (file: string, home: string, ...options: readonly string[]) =>
   runCommand(['node', 'restore', file, '--home', home, ...options]);
 
+/** Returns a copy of a backup that does not list what its blocks need, like those of release 0.3.0. */
+function asOfEarlierRelease(file: string): string {
+  const script = `tar -xf "$0" && sed -i 's/"needs"/"other"/' quorate-backup.json &&
+    sha256sum $(tar -tf "$0" | grep -v SHA256SUMS) > SHA256SUMS && tar -cf "$0.old" $(tar -tf "$0")`;
+  execFileSync('sh', ['-c', script, file], { cwd: temporaryDirectory() });
+  return `${file}.old`;
+}
+
 function removeLedger(home: string): void {
   for (const name of ['log', 'level']) rmSync(join(home, 'data', name), { recursive: true });
 }
@@ -107,7 +115,11 @@ test('doctor and the log say which bundles a node lacks, and backups and a stand
     '--out',
     join(scratch, 'incomplete.tar'),
   ]);
-  expect(incomplete.stderr).toContain(`${second.hash}.js is not in the backup`);
+  expect(incomplete.stderr).toMatch(new RegExp(`BACKUP_INCOMPLETE: .*${first.hash}.*${second.hash}`));
+  const lacking = join(scratch, 'incomplete.tar.incomplete');
+  expect((await restore(lacking, join(scratch, 'lacking'))).stderr).toContain(`${first.hash}.js is not in the backup`);
+  for (const each of [lacking, asOfEarlierRelease(lacking)])
+    expect((await restore(each, scratch, '--check')).stderr).toMatch(new RegExp(`BACKUP_INCOMPLETE: .*${first.hash}`));
   await eventually('the other node has no quorum', async () => !(await isHealthy(other.url, 'ready')));
   const fetched = { ...second, file: join(scratch, 'fetched.js') };
   (await runCommand(['module', 'get', second.hash, '--out', fetched.file, '--rpc', other.url, '--json'])).json();
@@ -118,6 +130,7 @@ test('doctor and the log say which bundles a node lacks, and backups and a stand
   const file = join(scratch, 'node0.tar');
   const written = await runCommand(['node', 'backup', '--home', node.home, '--out', file, '--json']);
   expect(written.json()).toMatchObject({ format: 3, modules: { saved: all } });
+  expect(await restore(asOfEarlierRelease(file), scratch, '--check')).toMatchObject({ code: 0 });
   const standby = await runCommand(['node', 'standby', 'create', '--home', node.home, '--json']);
   expect(filesIn(standby.json<{ standby: string }>().standby)).toEqual(all);
 

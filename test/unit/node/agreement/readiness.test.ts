@@ -21,6 +21,8 @@ const validator: ReadinessInput = {
   overdueMs: 59_999,
   missing: [],
   isDamaged: false,
+  unwritable: null,
+  isStale: false,
   writeWaitMs: 4_999,
   signerFault: null,
   reached: new Set(),
@@ -148,6 +150,8 @@ it.each<[string, Partial<ReadinessInput>, RegExp | null]>([
     { forkReason: 'of another succession', peers: [] },
     /^FORKED of another/,
   ],
+  ['not ready: a full disk', { unwritable: { store: 'log', code: 'DISK_FULL' } }, /^DISK_FULL .* data\/log: free/],
+  ['not ready: after a pause', { isStale: true }, /^PAUSED /],
   ['not ready: a store with damage', { isDamaged: true }, /^STORE_DAMAGED a database of this node is damaged/],
   [
     'names damage and a missing quorum together',
