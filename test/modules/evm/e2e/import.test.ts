@@ -52,6 +52,9 @@ it('needs the state file to build block 0, and carries it to new homes and throu
   await expectContract();
   expect((await runCommand(['doctor', '--home', home])).stdout).toMatch(/warning +import +GENESIS_STATE_MISSING/);
   expect(await expectRefusal(['node', 'verify', '--home', home])).toBe('GENESIS_STATE_MISSING');
+  writeFileSync(stateFile, content.subarray(1));
+  expect(await expectRefusal(['node', 'backup', '--home', home, '--out', `${backup}2`])).toBe('BACKUP_INCOMPLETE');
+  expect(await expectRefusal(['node', 'restore', `${backup}2.incomplete`, '--check'])).toBe('BACKUP_INCOMPLETE');
   const restored = join(scratch, 'restored');
   await quorate('node', 'restore', backup, '--home', restored);
   expect(readFileSync(join(restored, 'genesis.state'))).toEqual(content);
