@@ -13,7 +13,7 @@ export const ORIGIN_HINT =
 export function faultOf(error: ErrorObject): Fault {
   const { code: number, message, data } = error;
   const [foreign] = MODULE_CLIENTS.flatMap(({ methodFamily }) => methodFamily?.errorDataOf?.(error) ?? []);
-  const { code, hint, ...rest } = objectOf(foreign ?? data);
+  const { code, hint, message: _repeated, ...rest } = objectOf(foreign ?? data);
   return {
     code: typeof code === 'string' ? code : 'RPC_ERROR',
     message: String(message),
