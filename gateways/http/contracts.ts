@@ -16,7 +16,8 @@ export const contractCall = named(
   v.strictObject({
     contract: note('0x and 40 hex digits, the symbol of a token, or `ledger`.', textLike('QRT')),
     function: note(
-      'Its name, if the contract is published or built in. Else a signature, such as `owner() returns (address)`.',
+      'Its name, if the contract is published or built in. Else a signature, such as `owner() returns (address)`. ' +
+        'An overloaded function needs its types, such as `quote(uint256)`.',
       textLike('totalSupply'),
     ),
     arguments: v.optional(

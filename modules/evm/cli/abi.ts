@@ -38,7 +38,7 @@ export function wellFormed(abi: Items): Items {
   return [...usable.values()];
 }
 
-/** Finds a function by its name or signature. A signature needs no ABI. */
+/** Finds a function by its name or signature. A signature needs no ABI, and takes its results from one if it has none. */
 export function findFunction(
   abi: Items,
   wanted: string,
@@ -46,7 +46,15 @@ export function findFunction(
   abiHint = 'give --abi FILE',
 ): AbiFunction {
   const all = (abi as Abi).filter(item => item.type === 'function');
-  const named = all.filter(item => item.name === wanted || toFunctionSignature(item) === wanted.replaceAll(' ', ''));
+  const signature = `${abiHint}, or a signature such as 'balanceOf(address) returns (uint256)'`;
+  if (wanted.includes('(')) {
+    const given = attempt(() => parseAbiItem(`function ${wanted.replace(/^function /, '')}` as string) as AbiFunction);
+    const spelled = given === null ? wanted.replaceAll(' ', '') : toFunctionSignature(given);
+    const found = given?.outputs.length ? given : (all.find(item => toFunctionSignature(item) === spelled) ?? given);
+    if (found === null) throw usageError(`${wanted} is not the signature of a function`, signature);
+    return found;
+  }
+  const named = all.filter(item => item.name === wanted);
   const fitting = named.length > 1 ? named.filter(item => item.inputs.length === argumentCount) : named;
   if (fitting.length === 1) return fitting[0]!;
   if (named.length > 0)
@@ -54,13 +62,6 @@ export function findFunction(
       `${wanted} is overloaded`,
       `name one of ${named.map(each => toFunctionSignature(each)).join(', ')}`,
     );
-  const signature = `${abiHint}, or a signature such as 'balanceOf(address) returns (uint256)'`;
-  if (wanted.includes('('))
-    try {
-      return parseAbiItem(`function ${wanted.replace(/^function /, '')}` as string) as AbiFunction;
-    } catch {
-      throw usageError(`${wanted} is not the signature of a function`, signature);
-    }
   const names = all.map(item => item.name);
   const hint = all.length === 0 ? signature : didYouMean(wanted, names, `the functions are: ${names.join(', ')}`);
   throw usageError(`the function ${wanted} is not known`, hint);
@@ -78,7 +79,7 @@ export function encodeDeployment(abi: Items, code: Hex, given: readonly string[]
 const plain = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value ?? null, (_, part) => (/^(bigint|number)$/.test(typeof part) ? String(part) : part)));
 
-/** Returns null if the data does not fit the ABI. */
+/** Returns null if the library refuses its input. */
 function attempt<T>(decode: () => T): T | null {
   try {
     return decode();

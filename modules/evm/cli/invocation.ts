@@ -17,6 +17,7 @@ export interface AbiOptions {
   readonly abi?: string;
   readonly contract?: string;
   readonly value?: bigint;
+  readonly offline?: unknown;
   /** How to get an ABI, for a caller that has no `--abi`. */
   readonly abiHint?: string;
 }
@@ -53,8 +54,9 @@ export async function functionCall(
   const [to] = await readAddress(context, at);
   const builtIn = to === LEDGER_ADDRESS ? ownArtifact('ILedger').abi : tokenAt(to) === null ? null : ERC20;
   const ofFile = options.abi === undefined ? null : readArtifact(options.abi, options.contract).abi;
-  // A signature needs no ABI, and so no node.
-  const abi = ofFile ?? builtIn ?? (name.includes('(') ? [] : await fetchPublishedAbi(context, to));
+  // A signature is enough to sign without a node. Results, errors and events need the ABI.
+  const needsNoNode = options.offline !== undefined && name.includes('(');
+  const abi = ofFile ?? builtIn ?? (needsNoNode ? [] : await fetchPublishedAbi(context, to));
   const item = findFunction(abi, name, given.length, options.abiHint);
   const [data, accounts] = await withAddresses(context, read => encodeCall(item, given, read));
   return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };
@@ -85,7 +87,7 @@ export async function tryOut(
     throw new FaultError({
       code: 'HALTED',
       message: `the contract halts: ${reason}`,
-      hint: 'if it runs out of gas, look for an endless loop, divide the work, or vote for a higher contracts.gasMax',
+      hint: 'if it needs too much gas or work, look for an endless loop, divide it, or vote for a higher contracts.gasMax',
     });
   throw new FaultError({
     code: 'REVERTED',
