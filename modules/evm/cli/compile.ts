@@ -21,19 +21,27 @@ export interface SolcInput {
 export interface SolcContract {
   readonly abi: readonly unknown[];
   readonly metadata?: string;
-  readonly evm?: Partial<Record<'bytecode' | 'deployedBytecode', { readonly object: string }>>;
+  readonly evm?: Partial<Record<'bytecode' | 'deployedBytecode', SolcCode>>;
+}
+
+export interface SolcCode {
+  readonly object: string;
+  /** By path and library, the places of its address, in bytes. */
+  readonly linkReferences?: Readonly<Record<string, Readonly<Record<string, readonly { readonly start: number }[]>>>>;
 }
 
 export interface SolcOutput {
-  readonly errors?: readonly { readonly severity: string; readonly formattedMessage: string }[];
+  readonly errors?: readonly { readonly severity: string; readonly type: string; readonly formattedMessage: string }[];
   /** By path and name. */
   readonly contracts?: Readonly<Record<string, Readonly<Record<string, SolcContract>>>>;
 }
 
 type ReadImport = (path: string) => { readonly contents: string } | { readonly error: string };
 
-interface Solc {
+export interface Solc {
   version(): string;
+  /** Before 0.6 it takes the place of `compile`. */
+  compileStandardWrapper?(input: string, read?: ReadImport): string;
   compile(input: string, callbacks?: { import: ReadImport }): string;
 }
 
@@ -61,13 +69,20 @@ export function loadSolc(file: string, version = ''): Solc {
   });
 }
 
-const OUTPUTS = ['abi', 'metadata', 'evm.bytecode.object', 'evm.deployedBytecode.object'];
+const OUTPUTS = [
+  'abi',
+  'metadata',
+  'evm.bytecode.object',
+  'evm.deployedBytecode.object',
+  'evm.deployedBytecode.linkReferences',
+];
 
 /** Returns the contracts of the source `main`, by name. Throws COMPILE_FAILED. */
 export function runSolc(solc: Solc, input: SolcInput, main: string, read?: ReadImport): Map<string, SolcContract> {
   const settings = { ...input.settings, outputSelection: { [main]: { '*': OUTPUTS } } };
+  const json = JSON.stringify({ ...input, settings });
   const { errors = [], contracts }: SolcOutput = JSON.parse(
-    solc.compile(JSON.stringify({ ...input, settings }), read && { import: read }),
+    solc.compileStandardWrapper?.(json, read) ?? solc.compile(json, read && { import: read }),
   );
   const failures = errors.filter(({ severity }) => severity === 'error').map(error => error.formattedMessage);
   if (failures.length === 0) return new Map(Object.entries(contracts?.[main] ?? {}));
@@ -75,7 +90,7 @@ export function runSolc(solc: Solc, input: SolcInput, main: string, read?: ReadI
     code: 'COMPILE_FAILED',
     message: failures[0]!.split('\n').slice(0, 2).join(' '),
     hint: `correct ${basename(main)}${failures.length > 1 ? `; --json lists all ${failures.length} errors` : ''}`,
-    data: { errors: failures },
+    data: { errors: failures, type: errors.find(({ severity }) => severity === 'error')!.type },
   });
 }
 

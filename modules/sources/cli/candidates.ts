@@ -25,7 +25,12 @@ export interface Candidate {
   /** The texts that the compiler got, as far as the file has them. */
   readonly sources: SolcInput['sources'];
   /** What a build-info tells of the compiler, and the paths of the sources that the contract needs. */
-  readonly build?: { readonly version: string; readonly settings: object; readonly paths: readonly string[] };
+  readonly build?: {
+    readonly version: string;
+    readonly language: string;
+    readonly settings: object;
+    readonly paths: readonly string[];
+  };
 }
 
 interface BuildInfo {
@@ -72,11 +77,23 @@ function importedBy({ output }: BuildInfo, main: string): string[] {
   return [...paths];
 }
 
-/** Hardhat 3 keeps input and output in two files, and does not ask the compiler for metadata. */
-function fromBuildInfo(file: string): Candidate[] {
+/** Hardhat 3 keeps input and output in two files. */
+function readBuildInfo(file: string): BuildInfo {
   const stem = file.replace(/(\.output)?\.json$/i, '');
-  const halves = new Set([file, `${stem}.json`, `${stem}.output.json`].filter(existsSync));
-  const info: BuildInfo = Object.assign({}, ...Array.from(halves, readJson));
+  const halves = new Set([file, ...[`${stem}.json`, `${stem}.output.json`].filter(existsSync)]);
+  return Object.assign({}, ...Array.from(halves, readJson));
+}
+
+/** All files of that run of the compiler. */
+export function readBuildSources(file: string): SolcInput['sources'] {
+  const { input } = readBuildInfo(file);
+  if (!input?.sources) throw artifactFault(file, 'is no build-info: it lacks the input of the compiler');
+  return input.sources;
+}
+
+/** Hardhat 3 does not ask the compiler for metadata. */
+function fromBuildInfo(file: string): Candidate[] {
+  const info = readBuildInfo(file);
   const { input, output, solcLongVersion: version = '' } = info;
   if (!input?.sources || !output?.contracts) throw artifactFault(file, 'lacks the input or the output of the compiler');
   return Object.entries(output.contracts).flatMap(([main, contracts]) =>
@@ -87,7 +104,7 @@ function fromBuildInfo(file: string): Candidate[] {
       runtime: runtimeOf(contract ?? {}),
       metadata: () => contract.metadata ?? runSolc(loadSolc(file, version), input, main).get(name)?.metadata ?? null,
       sources: input.sources,
-      build: { version, settings: input.settings, paths: importedBy(info, main) },
+      build: { version, language: input.language, settings: input.settings, paths: importedBy(info, main) },
     })),
   );
 }

@@ -29,7 +29,7 @@ export function substituteMetadata(file: string, { name, main, abi, sources, bui
   const ofFile = basename(file).replace(/\..*|[^\w$]/g, '');
   return JSON.stringify({
     compiler: { version: build?.version ?? '' },
-    language: 'Solidity',
+    language: build?.language ?? 'Solidity',
     output: { abi },
     settings: { ...build?.settings, outputSelection: undefined, compilationTarget: { [main]: name || ofFile } },
     sources: Object.fromEntries(hashes),

@@ -17,13 +17,17 @@ function* immutablesIn(compiled: string): Generator<number> {
   }
 }
 
-/** Whether they differ only in what a deployment fills in, and in hashes of metadata, which a comment changes. */
-export function isSameCode(given: string, deployed: string): boolean {
+/**
+ * Whether they differ only in what a deployment fills in, and in hashes of metadata, which a comment changes. A source
+ * can imitate the bytes before a hash: `isHashAt` is asked about each place that looks like one, and differs.
+ */
+export function isSameCode(given: string, deployed: string, isHashAt = (_at: number): boolean => true): boolean {
   if (given.length !== deployed.length) return false;
   const compiled = given.toLowerCase();
   const isFree = new Uint8Array(compiled.length);
   for (const at of immutablesIn(compiled)) isFree.fill(1, at, at + NO_VALUE.length);
-  for (const { index, 0: text } of [...compiled.matchAll(LINKED), ...compiled.matchAll(METADATA_HASH)])
-    isFree.fill(1, index, index + text.length);
+  for (const { index, 0: text } of compiled.matchAll(LINKED)) isFree.fill(1, index, index + text.length);
+  for (const { index, 0: text } of compiled.matchAll(METADATA_HASH))
+    if (!deployed.startsWith(text, index) && isHashAt(index)) isFree.fill(1, index, index + text.length);
   return isFree.every((free, at) => free === 1 || compiled[at] === deployed[at]);
 }
