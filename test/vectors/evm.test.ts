@@ -60,7 +60,7 @@ function surplusTracer(surplus: bigint) {
   const ofFrames = [surplus];
   return {
     lost: 0n,
-    step() {},
+    step: () => true,
     enter({ kind, value, gas, callerGas }) {
       const given = BigInt(gas) - (value !== 0n && kind.startsWith('CALL') ? 2_300n : 0n);
       const seen = given + BigInt(callerGas);

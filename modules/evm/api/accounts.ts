@@ -60,7 +60,10 @@ export function accountMethods(ports: EvmPorts): Method[] {
         member: nullable(memberText),
         maySend: note('Whether a member has allowed it to send Ethereum transactions.', v.boolean()),
         mayDeploy: v.boolean(),
-        nonce: countNumber,
+        nonce: note(
+          'An import can bring one above 2^53, of which only `eth_getTransactionCount` has all digits.',
+          countNumber,
+        ),
         codeBytes: note('0 unless it is a contract.', countNumber),
         token: note('The token whose ERC-20 it is.', nullable(v.string())),
       }),

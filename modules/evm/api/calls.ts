@@ -28,7 +28,7 @@ const LIST_ROUNDS_MAX = 8;
 function failureOf({ outcome, reason, output }: Execution, { gasMax }: Scene): Fault {
   if (outcome !== 'reverted')
     return ethereumFault('EXECUTION_REVERTED', haltMessage(reason), {
-      hint: `if it has run out of gas, look for an endless loop, or divide the work: a transaction has at most ${gasMax}`,
+      hint: `if it needs too much gas or work, look for an endless loop, or divide it: a transaction has ${gasMax} gas`,
       data: { output: hexOf(errorOutput(reason)) },
     });
   const text = revertReasonOf(output);
@@ -45,12 +45,12 @@ async function limitFor(
 ): Promise<Result<number, Fault>> {
   const least = gasLimitMin(trial);
   if (grossGas <= least && trial.data.length === 0) return ok(least);
-  // Code can need more than it uses: each call keeps a 64th back.
+  // Code can need more than it uses: each call keeps a 64th back. A caller may hide that its callee has run out.
   const first = Math.ceil(Math.max(grossGas, least) * ESTIMATE_MARGIN);
   for (let gasLimit = first; gasLimit < trial.gasLimit; gasLimit *= 2) {
     const run = await trials.run({ ...trial, gasLimit }, scene, context);
     if (!run.ok) return run;
-    if (run.value.outcome === 'success') return ok(gasLimit);
+    if (run.value.outcome === 'success' && run.value.grossGas === grossGas) return ok(gasLimit);
   }
   return ok(trial.gasLimit);
 }
@@ -133,7 +133,8 @@ export function callMethods({ trials }: EvmPorts): Method[] {
     }),
     method({
       name: 'eth_estimateGas',
-      summary: 'Returns a gas limit with which a call succeeds: at least a quarter more than it uses.',
+      summary:
+        'Returns a gas limit with which a call does the same as with all gas: at least a quarter more than it uses.',
       notes: ['Unless `block` is a number or hash, the limit suffices for the next block, now and a second later.'],
       params,
       result: quantity,

@@ -148,7 +148,8 @@ export function searchLogs(
       const view = isCandidate ? viewAt(height) : null;
       if (view === null) continue;
       if (latestCount !== undefined && count >= latestCount) return found(height);
-      const logs = await runSteps('search', context, collectLogs(logsIn(view, criteria, hasPayments)));
+      const room = blocks.length > 0 ? LOGS_MAX - count : Number.POSITIVE_INFINITY;
+      const logs = await runSteps('search', context, collectLogs(logsIn(view, criteria, hasPayments), room));
       if (!logs.ok) return logs;
       count += logs.value.length;
       length = logs.value.reduce((sum, log) => sum + log.data.length, length);

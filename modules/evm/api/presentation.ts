@@ -99,11 +99,12 @@ export function* presentLogs(
   }
 }
 
-/** Throws RESPONSE_TOO_LARGE, which only the opening balances of a large genesis can cause. */
-export function* collectLogs(logs: Iterable<LogJson | null>): Coroutine<LogJson[]> {
+/** Throws RESPONSE_TOO_LARGE, which only the opening balances of a large genesis can cause. Stops beyond `wanted`. */
+export function* collectLogs(logs: Iterable<LogJson | null>, wanted = Number.POSITIVE_INFINITY): Coroutine<LogJson[]> {
   const all: LogJson[] = [];
   for (const log of logs) {
     if (log !== null && all.push(log) > BLOCK_LOGS_MAX) throw new FaultError(tooManyLogs());
+    if (all.length > wanted) break;
     yield;
   }
   return all;

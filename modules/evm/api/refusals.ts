@@ -5,7 +5,7 @@ import type { StateVersion } from '../../../node/module.ts';
 import { ZERO_ADDRESS } from '../rules/addresses.ts';
 import { ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import { balanceAt } from '../rules/payments.ts';
-import type { EthereumTransaction, Hex, Message } from '../rules/port.ts';
+import { type EthereumTransaction, type Hex, type Message, NO_NONCE_LEFT, NONCE_MAX } from '../rules/port.ts';
 import { CREATE2_DEPLOYER } from '../rules/predeploys.ts';
 import { mayDeploy, memberOf, nonceOf, senders } from '../rules/state.ts';
 import { asksForTooMuchGas, hasTooMuchInitCode, isAllowed, transact } from '../rules/transact.ts';
@@ -35,8 +35,10 @@ function fundsFault(state: StateVersion, rulesVersion: number, { from, value }: 
 }
 
 /** For calls and transactions alike. */
-export function unfitFault(state: StateVersion, rulesVersion: number, message: Message): Fault | null {
+export function unfitFault(state: StateVersion, rulesVersion: number, message: Message, nonce: bigint): Fault | null {
   const { from, to, value } = message;
+  if (nonce >= NONCE_MAX)
+    return refusal(`${NO_NONCE_LEFT}: address ${from}, nonce: ${nonce}`, 'use a lower nonce, or another address');
   if (hasTooMuchInitCode(state, message, rulesVersion)) return evmFault('max initcode size exceeded');
   const isDeploying = to === CREATE2_DEPLOYER && from !== ZERO_ADDRESS;
   if (isDeploying && !mayDeploy(state, from)) return mayNotDeploy(state, from);

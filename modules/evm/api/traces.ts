@@ -15,6 +15,8 @@ import {
   note,
   oneOf,
   type RecordedTransaction,
+  showing,
+  text,
 } from '../../../node/module.ts';
 import { callIn } from '../rules/call.ts';
 import { decodeEnvelope } from '../rules/envelope.ts';
@@ -30,6 +32,7 @@ import { blockReference, callObject, evmFault, hash, lower, maybe } from './sche
 import { STATE_ERRORS } from './states.ts';
 import { CallTracer } from './tracing/call-frames.ts';
 import { StructLogger } from './tracing/struct-logs.ts';
+import { durationMs, GO_DURATION } from './tracing/timeout.ts';
 import { findRun } from './transactions.ts';
 import { CALL_GAS_MAX, type Scene, type Trial, trialOf } from './trials.ts';
 
@@ -38,7 +41,7 @@ const flag = maybe(v.boolean());
 const optionsObject = v.pipe(
   named(
     'EvmTraceOptions',
-    'Without `tracer`, the trace has each instruction. `limit` ends it after about so many bytes. `timeout` is ignored.',
+    'Without `tracer`, the trace has each instruction. `limit` ends it after about so many bytes. A run that takes longer than `timeout` ends with an error.',
     v.object({
       tracer: maybe(oneOf('callTracer', '')),
       tracerConfig: maybe(v.object({ onlyTopCall: flag, withLog: flag })),
@@ -47,6 +50,7 @@ const optionsObject = v.pipe(
       disableStack: flag,
       disableStorage: flag,
       limit: maybe(integer('a number of bytes')),
+      timeout: maybe(showing('5s', text('a duration such as 5s', GO_DURATION))),
       stateOverrides: maybe(overridesObject),
       blockOverrides: v.optional(v.null()),
     }),
@@ -71,7 +75,7 @@ function trialIn({ transaction }: RecordedTransaction, operation: number, gasMax
   return { ...call, from: evmAddressOf(sender), gasLimit: gasMax, accessList: [], accounts: [sender] };
 }
 
-/** A trace has the limits of a call that is alone in a transaction of version 7, which the recorded one may have lacked. */
+/** A trace has the limits of a call that is alone in a transaction of version 7 or later, which the recorded one may have lacked. */
 function isAsRecorded({ receipt }: RecordedTransaction, { outcome, gasUsed }: Execution): boolean {
   if (!receipt.succeeded) return outcome === receipt.code.toLowerCase();
   const [run] = runsIn(receipt.events);
@@ -82,7 +86,7 @@ export function traceMethods(ports: EvmPorts): Method[] {
   const { chain, state, trials, viewAt } = ports;
 
   const trace = (trial: Trial, scene: Scene, options: Options, context: CallContext, firstLogIndex = 0) =>
-    trials.run(trial, scene, context, () =>
+    trials.run({ ...trial, ...(options.timeout && { timeoutMs: durationMs(options.timeout) }) }, scene, context, () =>
       options.tracer ? new CallTracer(options.tracerConfig ?? {}, firstLogIndex) : new StructLogger(options),
     );
 

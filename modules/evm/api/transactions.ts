@@ -58,7 +58,7 @@ async function send(ports: EvmPorts, raw: Hex, { caller }: CallContext): Promise
   function wrap(signer: Bytes | null): Result<IdentifiedTransaction, Fault> {
     if (signer === null) return err(evmFault('invalid sender'));
     transaction = { ...(unattributed as EthereumTransaction), from: hexOf(signer) };
-    const unfit = unfitFault(state.newest(), rulesVersion, transaction);
+    const unfit = unfitFault(state.newest(), rulesVersion, transaction, transaction.nonce);
     // Its explanation comes first: a payment that is final has taken the funds that it now lacks.
     if (unfit !== null) return err(senderFault(state.newest(), rulesVersion, transaction) ?? unfit);
     const wrapped = envelopeOf(status, transaction.from, bytes);

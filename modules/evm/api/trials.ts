@@ -1,4 +1,5 @@
 /** Runs messages for clients, on any state that the node has. Nothing is recorded. */
+import { isDeepStrictEqual } from 'node:util';
 import type * as v from 'valibot';
 import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
@@ -16,20 +17,27 @@ import type { Execution } from '../rules/execution.ts';
 import { ETHEREUM_GAS_MAX, gasLimitMin } from '../rules/gas.ts';
 import { blockHashes } from '../rules/headers.ts';
 import { linkAccount } from '../rules/link.ts';
-import type { Message, Tracer } from '../rules/port.ts';
+import { errorOutput } from '../rules/native/abi.ts';
+import type { Message, RunOptions, Tracer } from '../rules/port.ts';
+import { nonceOf } from '../rules/state.ts';
 import { type BlockReference, isTagOfNewest, namedBlockAt } from './block-names.ts';
 import { Lanes, pacedReader } from './lanes.ts';
 import { type Overrides, overridden } from './overrides.ts';
 import { unfitFault } from './refusals.ts';
 import { type callObject, evmFault, lower } from './schemas.ts';
 import { stateAt } from './states.ts';
+import { within } from './tracing/timeout.ts';
 
 /** The gas of `eth_call`, which is twice that of geth. */
 export const CALL_GAS_MAX = 100_000_000;
 
+const DEVIATES =
+  'version 7 of the rules would give another result than Ethereum; divide the work, or vote for version 8';
+
 export interface Trial extends Message {
   /** They are linked first. */
   readonly accounts: readonly Address[];
+  readonly timeoutMs?: number;
 }
 
 /** The state that a message runs on, and the block that it sees. */
@@ -56,6 +64,7 @@ export function trialOf(call: v.InferOutput<typeof callObject>, gasMax: number):
     data: bytesOf(lower(call.input ?? call.data ?? '0x')),
     value: BigInt(call.value ?? 0),
     gasLimit: Math.min(Number(call.gas ?? 0) || gasMax, gasMax),
+    isGasCut: Number(call.gas ?? 0) > gasMax,
     accessList: (call.accessList ?? []).map(each => ({
       address: lower(each.address),
       storageKeys: each.storageKeys.map(lower),
@@ -103,7 +112,8 @@ export class Trials {
     const ran = await this.#lanes.run(
       stepWeightMax => {
         tracer = createTracer?.();
-        return this.#stepsOf(trial, scene, stepWeightMax, tracer);
+        const steps = this.#stepsOf(trial, scene, stepWeightMax, tracer);
+        return trial.timeoutMs === undefined ? steps : within(trial.timeoutMs, steps);
       },
       runWeightMax(scene.gasMax),
       context,
@@ -117,23 +127,31 @@ export class Trials {
     const current = scene.after === chain.finalHeight ? scene : (scene.renew?.() ?? scene);
     const { version, after, height, time, rulesVersion } = current;
     const supplyIndex = after === chain.finalHeight ? state.index(indexOfSupply) : null;
-    const overlay = new Overlay(version);
-    const context = {
-      chainId,
-      state: overlay,
-      height,
-      time,
-      limits,
-      rulesVersion,
-      ...(after !== null && { supplyIndex }),
-    };
-    for (const account of trial.accounts) linkAccount(context, account);
+    const context = { chainId, height, time, limits, rulesVersion, ...(after !== null && { supplyIndex }) };
     // What a block has recorded was fit.
-    const unfit = after === null ? null : unfitFault(overlay, rulesVersion, trial);
+    const unfit = after === null ? null : unfitFault(linked(), rulesVersion, trial, nonceOf(version, trial.from));
     if (unfit !== null) return err(unfit);
-    // With a limit, the meter weighs what it does in a transaction.
-    overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
     const gasLimit = Math.min(trial.gasLimit, rulesVersion < GAS_LIMITS_RUNS ? ETHEREUM_GAS_MAX : CALL_GAS_MAX);
-    return ok(yield* execute(context, { ...trial, gasLimit }, { stepWeightMax, tracer }));
+
+    function linked(): Overlay {
+      const overlay = new Overlay(version);
+      for (const account of trial.accounts) linkAccount({ ...context, state: overlay }, account);
+      return overlay;
+    }
+
+    function* runWith(options: Partial<RunOptions>): Coroutine<readonly [run: Execution, effects: unknown]> {
+      const overlay = linked();
+      // With a limit, the meter weighs what it does in a transaction.
+      overlay.meter.startOperations(null, Number.MAX_SAFE_INTEGER);
+      const run = yield* execute({ ...context, state: overlay }, { ...trial, gasLimit }, { stepWeightMax, ...options });
+      return [run, [run.outcome, run.output, run.logs, overlay.writes()]];
+    }
+
+    const [run, effects] = yield* runWith({ tracer });
+    if (tracer !== undefined || !run.mayDeviate || run.outcome !== 'success') return ok(run);
+    // Tools try a call before they send it, so this keeps most such transactions out of a network on version 7.
+    const [, expected] = yield* runWith({ weightMax: runWeightMax(Math.max(scene.gasMax, gasLimit)) });
+    if (isDeepStrictEqual(effects, expected)) return ok(run);
+    return ok({ ...run, outcome: 'halted', reason: DEVIATES, output: errorOutput(DEVIATES) });
   }
 }

@@ -4,10 +4,10 @@ import type { Context } from '../../../ledger/module/operation.ts';
 import { ETHEREUM_HEADERS } from '../../../ledger/rules-version.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { hexOf } from './addresses.ts';
-import { type Execution, OVERWORKED } from './execution.ts';
+import type { Execution } from './execution.ts';
 import { errorOutput } from './native/abi.ts';
 import type { TokenLog } from './native/token.ts';
-import type { Hex, Message } from './port.ts';
+import { type Hex, type Message, NO_WORK_LEFT } from './port.ts';
 
 /** As hex, this many bytes fit into an attribute and into the `concerns` of a refusal. */
 export const CHUNK_BYTES = 500;
@@ -90,5 +90,5 @@ export function runsIn(events: readonly LedgerEvent[]): RecordedRun[] {
 /** What a failed run has reverted with, or else its reason as an `Error(string)`, which version 6 does not record. */
 export function failureOutputOf({ outcome, output }: Pick<RecordedRun, 'outcome' | 'output'>): Hex {
   if (outcome === 'reverted' || output !== '0x') return output;
-  return hexOf(errorOutput(outcome === 'halted' ? 'out of gas, or an invalid instruction' : OVERWORKED));
+  return hexOf(errorOutput(outcome === 'halted' ? 'out of gas, or an invalid instruction' : NO_WORK_LEFT));
 }

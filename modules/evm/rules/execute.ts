@@ -2,7 +2,7 @@
 
 import { machine } from '#evm';
 import { weigh } from '../../../ledger/module/operation.ts';
-import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
+import { CALLS_GET_THEIR_GAS, GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import type { Parameters } from '../../../ledger/system/validators/parameters.ts';
 import { parametersUnder } from '../../../ledger/system/validators/parameters.ts';
@@ -18,11 +18,13 @@ import { executeVersion6 } from './version-6.ts';
 import { LedgerWorld } from './world.ts';
 
 /**
- * The weight that costs no gas. With that of all its gas, a run stays below the limit of a transaction: an Ethereum
+ * What a run may weigh besides its gas. With that of all its gas, a run stays below the limit of a transaction: an Ethereum
  * transaction that reached that would be undone with its nonce, and anyone could send it again.
  */
 export const FREE_WEIGHT = 120_000;
-export const runWeightMax = (gasMax: number): number => FREE_WEIGHT + gasMax / GAS_PER_WEIGHT;
+export const runWeightMax = (gasMax: number): number => FREE_WEIGHT + Math.floor(gasMax / GAS_PER_WEIGHT);
+/** No run uses it up, so weight never costs gas. */
+const ENDLESS_WEIGHT = 2 ** 30;
 
 const environmentOf = (
   { chainId, height, time, state }: NativeContext,
@@ -41,11 +43,14 @@ const environmentOf = (
   blockHash: number => BigInt(blockHashes.get(state, Number(number) - firstBlockNumber) ?? 0),
 });
 
-/** The limit of the message must cover its intrinsic gas. Whatever the outcome, the sender's nonce increases. */
+/**
+ * The limit of the message must cover its intrinsic gas. Whatever the outcome, the sender's nonce increases. A
+ * `weightMax` replaces the free weight, also in version 7, whose recorded runs must therefore have none.
+ */
 export function* execute(
   context: NativeContext,
   message: Message,
-  { freeWeight = FREE_WEIGHT, stepWeightMax = Number.POSITIVE_INFINITY, tracer }: Partial<RunOptions> = {},
+  { freeWeight = FREE_WEIGHT, weightMax, stepWeightMax = Number.POSITIVE_INFINITY, tracer }: Partial<RunOptions> = {},
 ): Coroutine<Execution> {
   const { state } = context;
   assert(state instanceof Overlay, 'contracts need checkpoints');
@@ -62,10 +67,15 @@ export function* execute(
   state.meter.allow(Math.ceil((chosen.gasMax - ETHEREUM_GAS_MAX) / GAS_PER_WEIGHT));
   const before = state.meter.weight;
   const gas = message.gasLimit - intrinsicGas(message);
-  const run = yield* machine.run(world, environment, message, { gas, freeWeight, stepWeightMax, tracer });
+  const isLimited = weightMax !== undefined || context.rulesVersion >= CALLS_GET_THEIR_GAS;
+  const limits = isLimited
+    ? { freeWeight: ENDLESS_WEIGHT, weightMax: weightMax ?? runWeightMax(Math.max(chosen.gasMax, message.gasLimit)) }
+    : { freeWeight };
+  const run = yield* machine.run(world, environment, message, { gas, stepWeightMax, tracer, ...limits });
   const execution = executionOf(message, run.outcome === 'halted' ? { ...run, output: errorOutput(run.reason) } : run);
-  const weight = Math.max(run.weight + run.gasUsed / GAS_PER_WEIGHT, execution.gasUsed / USED_GAS_PER_WEIGHT);
+  const ofRun = isLimited ? run.totalWeight : run.weight + run.gasUsed / GAS_PER_WEIGHT;
+  const weight = Math.max(ofRun, execution.gasUsed / USED_GAS_PER_WEIGHT);
   // The meter has counted the accesses already.
   weigh(context, Math.max(0, Math.floor(weight) - (state.meter.weight - before)));
-  return { ...execution, payments: world.payments };
+  return { ...execution, payments: world.payments, mayDeviate: run.mayDeviate };
 }

@@ -10,9 +10,9 @@ export interface Execution extends Pick<Run, 'reason' | 'gasUsed' | 'output' | '
   readonly grossGas: number;
   /** The ledger's events for the ether that it has moved. */
   readonly payments?: readonly LedgerEvent[];
+  /** See {@link Run.mayDeviate}. */
+  readonly mayDeviate?: boolean;
 }
-
-export const OVERWORKED = 'more work than a transaction may take';
 
 export function executionOf(message: Message, run: RunResult): Execution {
   const { outcome, reason, output, created, logs } = run;

@@ -20,6 +20,11 @@ export interface EvmAccount {
   readonly codeHash: Hex | null;
 }
 
+/** No account can use it, because there is no next one (EIP-2681). */
+export const NONCE_MAX = 2n ** 64n - 1n;
+/** In the words of go-ethereum. */
+export const NO_NONCE_LEFT = 'nonce has max value';
+
 export const NO_ACCOUNT: EvmAccount = { nonce: 0n, balance: 0n, codeHash: null };
 
 export interface Log {
@@ -83,6 +88,8 @@ export interface Message {
   readonly data: Bytes;
   readonly value: bigint;
   readonly gasLimit: number;
+  /** Whether its sender wanted more gas than that. */
+  readonly isGasCut?: boolean;
   readonly accessList: readonly { readonly address: Hex; readonly storageKeys: readonly Hex[] }[];
 }
 
@@ -105,6 +112,8 @@ export interface Environment {
 
 /** Each reason that more gas would remove begins with this. */
 export const NO_GAS_LEFT = 'out of gas';
+/** The reason of a run that has reached its `weightMax`. */
+export const NO_WORK_LEFT = 'more work than a transaction may take';
 
 export interface RunResult {
   readonly outcome: 'success' | 'reverted' | 'halted';
@@ -122,12 +131,18 @@ export interface RunResult {
 export interface Run extends RunResult {
   /** What it weighs besides its gas. */
   readonly weight: number;
+  /** That and the weight of the gas of what it has executed, up to its `weightMax`. */
+  readonly totalWeight: number;
+  /** Whether a run without a `weightMax` has paid gas for weight, or has halted a frame that Ethereum might not. */
+  readonly mayDeviate: boolean;
 }
 
 export interface RunOptions {
   readonly gas: number;
   /** The weight that costs no gas. */
   readonly freeWeight: number;
+  /** With it, the whole run halts beyond this `totalWeight`, and wherever a frame halts that Ethereum might not. */
+  readonly weightMax?: number;
   /** For runs that are not recorded: see {@link StepTooHeavy}. */
   readonly stepWeightMax?: number;
   readonly tracer?: Tracer | undefined;
@@ -138,11 +153,11 @@ export class StepTooHeavy extends Error {}
 
 export type CallKind = 'CALL' | 'CALLCODE' | 'DELEGATECALL' | 'STATICCALL' | 'CREATE' | 'CREATE2';
 
-/** Watches a run. That changes at most which of two reasons halts it. It must copy the bytes that it keeps. */
+/** Watches a run. That changes at most which of two reasons halts it. It must copy what it keeps. */
 export interface Tracer {
   enter(call: TracedCall): void;
-  /** Comes before the instruction, and before its gas is paid. */
-  step?(step: TracedStep): void;
+  /** Comes before the instruction, and before its gas is paid. Returns whether it wants further ones. */
+  step?(step: TracedStep): boolean;
   log?(log: Log): void;
   exit(result: TracedResult): void;
 }
@@ -166,9 +181,10 @@ export interface TracedStep {
   readonly refund: number;
   readonly returnData: Bytes;
   readonly depth: number;
-  /** The topmost item is the last. */
+  /** Its first `height` items count, of which the last is the topmost. */
   readonly stack: readonly bigint[];
-  readonly memory: Bytes;
+  readonly height: number;
+  memory(): Bytes;
 }
 
 /** A transaction as Ethereum's wallets sign it. */

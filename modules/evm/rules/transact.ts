@@ -3,7 +3,7 @@
 import { machine } from '#evm';
 import type { RecoverableSignature } from '../../../ledger/crypto/port.ts';
 import { done, type Envelope, operation, refuse, weigh } from '../../../ledger/module/operation.ts';
-import { EVM_SINCE, GAS_LIMITS_RUNS, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
+import { EVM_SINCE, GAS_LIMITS_RUNS, LAST_NONCE_REFUSED, PARAMETERS_SINCE } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import { parametersUnder } from '../../../ledger/system/validators/parameters.ts';
@@ -17,7 +17,7 @@ import { bytesOf, keylessAccountOf, numericChainId } from './addresses.ts';
 import { emitExecution } from './events.ts';
 import { execute } from './execute.ts';
 import { ETHEREUM_GAS_MAX, gasLimitMin } from './gas.ts';
-import type { EthereumTransaction, Hex, Message } from './port.ts';
+import { type EthereumTransaction, type Hex, type Message, NONCE_MAX } from './port.ts';
 import { nonceOf, senders } from './state.ts';
 
 /** Recovering the sender, and decoding the transaction. */
@@ -42,6 +42,7 @@ export const asksForTooMuchGas = ({ signedGasLimit }: EthereumTransaction, rules
 export const withGasUpTo = (transaction: EthereumTransaction, gasMax: number): Message => ({
   ...transaction,
   gasLimit: Math.min(Number(transaction.signedGasLimit), gasMax),
+  isGasCut: transaction.signedGasLimit > gasMax,
 });
 
 /** EIP-3860. */
@@ -52,6 +53,7 @@ export function hasTooMuchInitCode(state: StateReader, { to, data }: Message, ru
 const exceedsRules = (state: StateReader, transaction: EthereumTransaction, rulesVersion: number): boolean =>
   asksForTooMuchGas(transaction, rulesVersion) ||
   (rulesVersion < PARAMETERS_SINCE && transaction.value !== 0n) ||
+  (rulesVersion >= LAST_NONCE_REFUSED && transaction.nonce >= NONCE_MAX) ||
   hasTooMuchInitCode(state, transaction, rulesVersion);
 
 /** Whether a member has allowed the sender what the transaction does. */

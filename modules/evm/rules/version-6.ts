@@ -3,9 +3,9 @@ import { machine } from '#evm';
 import { weigh } from '../../../ledger/module/operation.ts';
 import type { Overlay } from '../../../ledger/state/overlay.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
-import { type Execution, executionOf, OVERWORKED } from './execution.ts';
+import { type Execution, executionOf } from './execution.ts';
 import { intrinsicGas, USED_GAS_PER_WEIGHT } from './gas.ts';
-import { type Environment, type Message, type MeteredWorld, NO_ACCOUNT, type World } from './port.ts';
+import { type Environment, type Message, type MeteredWorld, NO_ACCOUNT, NO_WORK_LEFT, type World } from './port.ts';
 
 /**
  * The weight at which a run ends. With that of its gas, it stays below the limit of a transaction: an Ethereum
@@ -75,7 +75,7 @@ export function executeVersion6(state: Overlay, world: World, environment: Envir
     const account = world.account(from) ?? NO_ACCOUNT;
     world.putAccount(from, { ...account, nonce: account.nonce + 1n });
     const nothing = { output: EMPTY, created: null, logs: [] };
-    execution = { outcome: 'overworked', reason: OVERWORKED, gasUsed: gasLimit, grossGas: gasLimit, ...nothing };
+    execution = { outcome: 'overworked', reason: NO_WORK_LEFT, gasUsed: gasLimit, grossGas: gasLimit, ...nothing };
   }
   weigh({ state }, extra + Math.floor(execution.gasUsed / USED_GAS_PER_WEIGHT));
   return execution;

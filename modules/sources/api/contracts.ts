@@ -10,7 +10,7 @@ import { MIB, type ModulePorts, type StateVersion } from '../../../node/module.t
 import { bytesOf, hexOf, LEDGER_ADDRESS, ZERO_ADDRESS } from '../../evm/rules/addresses.ts';
 import { execute } from '../../evm/rules/execute.ts';
 import type { Execution } from '../../evm/rules/execution.ts';
-import { gasLimitMin } from '../../evm/rules/gas.ts';
+import { GAS_PER_WEIGHT, gasLimitMin } from '../../evm/rules/gas.ts';
 import { type Hex, type Message, StepTooHeavy } from '../../evm/rules/port.ts';
 import { ledgerTokenAt } from '../../evm/rules/world.ts';
 import { abis, publicationOf } from '../rules/state.ts';
@@ -118,12 +118,9 @@ export class Contracts {
     this.#gasLeft -= gasLimit;
     yield;
     try {
-      // Without free weight, the gas bounds all work.
-      const run = yield* execute({ ...this.#context, state }, message, {
-        freeWeight: 0,
-        stepWeightMax: STEP_WEIGHT_MAX,
-      });
-      this.#gasLeft += gasLimit - run.grossGas;
+      const limits = { weightMax: Math.floor(gasLimit / GAS_PER_WEIGHT), stepWeightMax: STEP_WEIGHT_MAX };
+      const run = yield* execute({ ...this.#context, state }, { ...message, isGasCut: true }, limits);
+      this.#gasLeft += Math.max(0, gasLimit - Math.max(run.grossGas, state.meter.weight * GAS_PER_WEIGHT));
       return run;
     } catch (error) {
       if (error instanceof StepTooHeavy) return null;

@@ -10,7 +10,7 @@ import { headBytesOf, jsonOf } from '../../evm/abi/parameters.ts';
 import { lower } from '../../evm/api/schemas.ts';
 import { DATA_LENGTH_MAX } from '../../evm/client/encoded.ts';
 import { hexOf, tokenAddressOf } from '../../evm/rules/addresses.ts';
-import type { Hex } from '../../evm/rules/port.ts';
+import { type Hex, NO_GAS_LEFT, NO_WORK_LEFT } from '../../evm/rules/port.ts';
 import type { Contract, Contracts } from './contracts.ts';
 import { Decoder } from './decoder.ts';
 import type { Item } from './interface.ts';
@@ -35,7 +35,10 @@ function* runView(contracts: Contracts, contract: Contract, item: Item, data: He
   const failed = (failure: string): View => ({ ...notRun(item), failure });
   const run = yield* contracts.run(contract.address, data, VIEW_GAS);
   if (run === null) return failed('it cannot be run here: use quorate contract call');
-  if (run.outcome !== 'success' && run.outcome !== 'reverted') return failed(`it halts: ${run.reason}`);
+  if (run.outcome !== 'success' && run.outcome !== 'reverted') {
+    const isTooLong = run.reason === NO_GAS_LEFT || run.reason === NO_WORK_LEFT;
+    return failed(isTooLong ? 'it takes too long here: use quorate contract call' : `it halts: ${run.reason}`);
+  }
   if (run.output.length > bytesMax) return failed('its result is too long: use quorate contract call');
   const decoder = new Decoder(contracts);
   const output = hexOf(run.output);

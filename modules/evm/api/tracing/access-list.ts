@@ -24,11 +24,12 @@ export class AccessListTracer implements Tracer {
     this.#owners.push(kind === 'DELEGATECALL' || kind === 'CALLCODE' ? from : to);
   }
 
-  step({ name, stack }: TracedStep): void {
-    const top = stack.at(-1);
-    if (top === undefined) return;
+  step({ name, stack, height }: TracedStep): boolean {
+    if (height === 0) return true;
+    const top = stack[height - 1]!;
     if (name === 'SLOAD' || name === 'SSTORE') this.#addSlot(this.#owners.at(-1)!, wordOf(top));
     else if (NAMES_ADDRESS.test(name)) this.#addAddress(`0x${wordOf(top).slice(-40)}`);
+    return true;
   }
 
   exit(): void {

@@ -68,17 +68,18 @@ export class StructLogger implements Tracer {
     this.#open.push({ call, storage, last: null, loading: null });
   }
 
-  step(step: TracedStep): void {
-    const { pc, name, gas, fixedGas, depth, stack, refund } = step;
+  step(step: TracedStep): boolean {
+    const { pc, name, gas, fixedGas, depth, stack, height, refund } = step;
     const frame = this.#open.at(-1)!;
     this.#completeLast(frame, step);
-    if (this.#size.bytes > (this.#options.limit || Number.POSITIVE_INFINITY)) return;
+    if (this.#size.bytes > (this.#options.limit || Number.POSITIVE_INFINITY)) return false;
     frame.last = { pc, op: name, gas, gasCost: fixedGas, depth: depth + 1, ...this.#detailsOf(step) };
     if (refund > 0) frame.last.refund = refund;
     this.#logs.push(frame.last);
-    if (this.#options.disableStorage) return;
-    if (name === 'SLOAD' && stack.length >= 1) frame.loading = wordOf(stack.at(-1)!);
-    if (name === 'SSTORE' && stack.length >= 2) this.#showSlot(frame, wordOf(stack.at(-1)!), stack.at(-2)!);
+    if (this.#options.disableStorage) return true;
+    if (name === 'SLOAD' && height >= 1) frame.loading = wordOf(stack[height - 1]!);
+    if (name === 'SSTORE' && height >= 2) this.#showSlot(frame, wordOf(stack[height - 1]!), stack[height - 2]!);
+    return true;
   }
 
   exit({ outcome, reason, output, gasUsed }: TracedResult): void {
@@ -95,12 +96,12 @@ export class StructLogger implements Tracer {
   }
 
   /** The next instruction shows what the last one has cost, read and refunded. */
-  #completeLast(frame: OpenFrame, { gas, stack, refund }: TracedStep): void {
+  #completeLast(frame: OpenFrame, { gas, stack, height, refund }: TracedStep): void {
     const { last, loading } = frame;
     if (last !== null) last.gasCost = last.gas - gas;
     if (last?.op === 'SSTORE' && refund > 0) last.refund = refund;
     else if (last?.op === 'SSTORE') delete last.refund;
-    if (loading !== null) this.#showSlot(frame, loading, stack.at(-1)!);
+    if (loading !== null) this.#showSlot(frame, loading, stack[height - 1]!);
     frame.last = null;
     frame.loading = null;
   }
@@ -111,9 +112,11 @@ export class StructLogger implements Tracer {
     last!.storage = { ...storage };
   }
 
-  #detailsOf({ stack, memory, returnData }: TracedStep): Pick<StructLog, 'stack' | 'memory' | 'returnData'> {
+  #detailsOf(step: TracedStep): Pick<StructLog, 'stack' | 'memory' | 'returnData'> {
+    const { stack, height, returnData } = step;
+    const memory = step.memory();
     const { disableStack, enableMemory, enableReturnData } = this.#options;
-    const words = disableStack ? null : stack.map(quantityOf);
+    const words = disableStack ? null : stack.slice(0, height).map(quantityOf);
     const memoryBytes = enableMemory ? memory.length : 0;
     const returnedBytes = enableReturnData ? returnData.length : 0;
     const stackBytes = words?.reduce((sum, word) => sum + word.length + 3, 0) ?? 0;

@@ -4,7 +4,7 @@ import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
 import { type Bytes, concatBytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { bytesOf, hexOf } from '../../rules/addresses.ts';
 import { wordOf } from '../../rules/native/abi.ts';
-import type { CallKind, TracedCall } from '../../rules/port.ts';
+import { type CallKind, NONCE_MAX, type TracedCall } from '../../rules/port.ts';
 import { wordsIn } from '../words.ts';
 import { access, balanceOf, COLD_ACCOUNT_GAS, delegateOf } from './accounts.ts';
 import { type Call, Frame } from './frame.ts';
@@ -14,7 +14,6 @@ import type { Account, Substate } from './substate.ts';
 import { CALL_WEIGHT, reservedWeight } from './weights.ts';
 
 const DEPTH_MAX = 1_024;
-const NONCE_MAX = 2n ** 64n - 1n;
 const VALUE_GAS = 9_000;
 const NEW_ACCOUNT_GAS = 25_000;
 const INIT_CODE_WORD_GAS = 2;
@@ -27,11 +26,12 @@ const allBut64th = (gas: number): number => gas - Math.floor(gas / 64);
  * A callee gets the free weight but for a reserve, with which its caller can finish whatever the callee does. That must
  * not depend on gas: a higher limit could then make a call fail.
  */
-function handOver(frame: Frame, gas: number): Pick<Call, 'gas' | 'freeWeight'> {
+function handOver(frame: Frame, wanted: number): Pick<Call, 'gas' | 'freeWeight' | 'mayLackGas'> {
+  const gas = Math.min(wanted, allBut64th(frame.gas));
   const freeWeight = frame.freeWeight - Math.min(reservedWeight(frame.depth), Math.floor(frame.freeWeight / 2));
   frame.gas -= gas;
   frame.freeWeight -= freeWeight;
-  return { gas, freeWeight };
+  return { gas, freeWeight, mayLackGas: frame.mayLackGas && gas < wanted };
 }
 
 const canSend = (frame: Frame, value: bigint): boolean =>
@@ -72,7 +72,7 @@ export function call(frame: Frame, kind: Exclude<CallKind, 'CREATE' | 'CREATE2'>
     frame.push(0n);
     return;
   }
-  const { gas, freeWeight } = handOver(frame, Math.min(wanted, allBut64th(frame.gas)));
+  const { gas, freeWeight, mayLackGas } = handOver(frame, wanted);
   const callee: Call = {
     kind,
     caller: kind === 'DELEGATECALL' ? own.caller : own.account,
@@ -83,6 +83,7 @@ export function call(frame: Frame, kind: Exclude<CallKind, 'CREATE' | 'CREATE2'>
     isStatic: own.isStatic || kind === 'STATICCALL',
     gas: gas + stipend,
     freeWeight,
+    mayLackGas,
   };
   frame.callee = new Frame(context, callee, frame);
 }
@@ -117,8 +118,8 @@ export function create(frame: Frame, kind: 'CREATE' | 'CREATE2'): void {
     return;
   }
   const account = nextContract(context.substate, caller, data, salt);
-  const { gas, freeWeight } = handOver(frame, allBut64th(frame.gas));
-  const callee: Call = { kind, caller, account, target: account, value, data, isStatic: false, gas, freeWeight };
+  const given = handOver(frame, Number.POSITIVE_INFINITY);
+  const callee: Call = { kind, caller, account, target: account, value, data, isStatic: false, ...given };
   frame.callee = new Frame(context, callee, frame);
 }
 
@@ -128,6 +129,7 @@ export function resume(frame: Frame, callee: Frame): void {
   frame.callee = null;
   frame.gas += callee.gas;
   frame.freeWeight += callee.freeWeight;
+  frame.mayLackGas ||= callee.mayLackGas;
   if (callee.isCreation) {
     frame.returnData = hasSucceeded ? EMPTY : callee.output;
     frame.push(hasSucceeded ? callee.call.account.word : 0n);

@@ -2,7 +2,7 @@ import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { GAS_PER_WEIGHT } from '../../rules/gas.ts';
 import type { CallKind, Environment, Hex, Log, Run, Tracer, World } from '../../rules/port.ts';
 import { addressIn, toIndex } from '../words.ts';
-import { OUT_OF_GAS, OUT_OF_GAS_BY_WEIGHT, WRITE_PROTECTED } from './halt.ts';
+import { type Halt, OUT_OF_GAS, OUT_OF_GAS_BY_WEIGHT, TOO_MUCH_WORK, WRITE_PROTECTED } from './halt.ts';
 import { Memory } from './memory.ts';
 import type { Account, Checkpoint, Substate } from './substate.ts';
 
@@ -18,6 +18,16 @@ export interface RunContext {
   /** The same for code that has run. It is weighed once, so it must not be decoded again if the cache drops it. */
   readonly programs: Map<Hex, DecodedCode>;
   readonly stepWeightMax: number;
+  /** Whether the tracer still takes instructions. */
+  isStepping: boolean;
+  /** The gas of what has been executed, and the weight as gas. The gas that a halt uses up is no work. */
+  work: number;
+  /** Infinite in a run without a `weightMax`. */
+  readonly workMax: number;
+  /** What ends all frames. */
+  failure: Halt | null;
+  /** See `Run.mayDeviate`. */
+  mayDeviate: boolean;
 }
 
 /** See `program.ts`. */
@@ -41,6 +51,8 @@ export interface Call {
   readonly isStatic: boolean;
   readonly gas: number;
   readonly freeWeight: number;
+  /** See {@link Frame.mayLackGas}. */
+  readonly mayLackGas: boolean;
 }
 
 /** One call or creation that is under way. Its methods throw a `Halt` if it cannot go on. */
@@ -56,6 +68,8 @@ export class Frame {
   gas: number;
   /** Weight that costs no gas. It is negative if the frame has ended with work that it could not pay for. */
   freeWeight: number;
+  /** Whether it might have more gas on Ethereum: the ledger has cut its limit, or has set the price of a call. */
+  mayLackGas: boolean;
   /** Null until the frame has begun. */
   checkpoint: Checkpoint | null = null;
   program: DecodedCode | null = null;
@@ -78,6 +92,7 @@ export class Frame {
     this.depth = parent === null ? 0 : parent.depth + 1;
     this.gas = call.gas;
     this.freeWeight = call.freeWeight;
+    this.mayLackGas = call.mayLackGas;
   }
 
   get isCreation(): boolean {
@@ -116,6 +131,13 @@ export class Frame {
   useGas(gas: number): void {
     if (gas > this.gas) throw OUT_OF_GAS;
     this.gas -= gas;
+    this.#countWork(gas);
+  }
+
+  #countWork(gas: number): void {
+    const { context } = this;
+    context.work += gas;
+    if (context.work > context.workMax) throw TOO_MUCH_WORK;
   }
 
   /** Pays for a range of the memory. */
@@ -137,8 +159,11 @@ export class Frame {
 
   /** Pays for the accesses so far, and for `weight`. What it cannot pay, its caller will. */
   settle(weight = 0): void {
-    this.freeWeight -= weight + this.context.world.takeWeight();
+    const due = weight + this.context.world.takeWeight();
+    this.freeWeight -= due;
+    this.#countWork(due * GAS_PER_WEIGHT);
     if (this.freeWeight >= 0) return;
+    this.context.mayDeviate = true;
     const bought = Math.min(-this.freeWeight, Math.floor(this.gas / GAS_PER_WEIGHT));
     this.gas -= bought * GAS_PER_WEIGHT;
     this.freeWeight += bought;

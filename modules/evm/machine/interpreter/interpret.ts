@@ -2,7 +2,7 @@
 
 import { SIGN_BIT, toIndex, WORD_BYTES, WORD_MAX } from '../words.ts';
 import type { Frame } from './frame.ts';
-import { OUT_OF_GAS, STACK_OVERFLOW, STACK_UNDERFLOW } from './halt.ts';
+import { STACK_OVERFLOW, STACK_UNDERFLOW } from './halt.ts';
 import { OPCODES } from './opcodes.ts';
 import { STACK_MAX, type Step } from './program.ts';
 
@@ -15,7 +15,7 @@ const truncated = (value: bigint): bigint => (value > WORD_MAX ? value & WORD_MA
 function trace(frame: Frame, pc: number): void {
   const { program, gas, depth, stack, height, memory, returnData } = frame;
   const { name, gas: fixedGas } = OPCODES[program!.code[pc] ?? 0]!;
-  frame.context.tracer!.step!({
+  frame.context.isStepping = frame.context.tracer!.step!({
     pc,
     name,
     gas,
@@ -23,8 +23,9 @@ function trace(frame: Frame, pc: number): void {
     refund: frame.context.substate.refund,
     returnData,
     depth,
-    stack: stack.slice(0, height),
-    memory: memory.view(0, memory.size),
+    stack,
+    height,
+    memory: () => memory.view(0, memory.size),
   });
 }
 
@@ -33,7 +34,7 @@ export function interpret(frame: Frame): void {
   const { stack, memory } = frame;
   const program = frame.program!;
   const { stream, constants } = program;
-  const pauseBelow = frame.gas - (frame.context.tracer?.step ? TRACED_SLICE_GAS : SLICE_GAS);
+  const pauseBelow = frame.gas - (frame.context.isStepping ? TRACED_SLICE_GAS : SLICE_GAS);
   let position = frame.position;
   /** The index of the topmost item. */
   let top = frame.height - 1;
@@ -49,8 +50,7 @@ export function interpret(frame: Frame): void {
         }
         if (top + 1 < (operand & 0x7ff)) throw STACK_UNDERFLOW;
         if (top + (operand >> 11) >= STACK_MAX) throw STACK_OVERFLOW;
-        frame.gas -= stream[position++]!;
-        if (frame.gas < 0) throw OUT_OF_GAS;
+        frame.useGas(stream[position++]!);
         break;
       case 1 satisfies Step['GOTO']:
         position = operand;
@@ -70,7 +70,7 @@ export function interpret(frame: Frame): void {
         break;
       case 4 satisfies Step['TRACE']:
         frame.height = top + 1;
-        trace(frame, operand);
+        if (frame.context.isStepping) trace(frame, operand);
         break;
       case 5 satisfies Step['JUMP_TO']:
         position = program.destination(operand);

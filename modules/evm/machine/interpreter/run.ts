@@ -4,10 +4,10 @@ import { LRUCache } from 'lru-cache';
 import { keccak256 } from '../../../../ledger/crypto/keccak.ts';
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { hexOf } from '../../rules/addresses.ts';
-import { CODE_BYTE_GAS } from '../../rules/gas.ts';
+import { CODE_BYTE_GAS, GAS_PER_WEIGHT } from '../../rules/gas.ts';
 import { errorOutput } from '../../rules/native/abi.ts';
 import { type Hex, type Machine, type Message, type RunOptions, StepTooHeavy } from '../../rules/port.ts';
-import { PRECOMPILES, type Precompile } from '../precompiles/index.ts';
+import { isPointEvaluation, PRECOMPILES, type Precompile } from '../precompiles/index.ts';
 import { codeOf, delegateOf } from './accounts.ts';
 import { nextContract, resume } from './calls.ts';
 import { type DecodedCode, Frame, type RunContext } from './frame.ts';
@@ -17,7 +17,9 @@ import {
   Halt,
   INDIRECT_NATIVE_CALL,
   INVALID_INPUT,
+  LedgerHalt,
   MAY_NOT_DEPLOY,
+  NO_POINT_EVALUATION,
   OUT_OF_GAS,
   OUT_OF_GAS_BY_WEIGHT,
   RESERVED_CODE,
@@ -38,9 +40,9 @@ const cache = new LRUCache<Hex, Program, Bytes>({
   memoMethod: (_hash, _stale, { context: code }) => new Program(code, false),
 });
 
-function programOf({ programs, tracer }: RunContext, hash: Hex, code: Bytes): DecodedCode {
+function programOf({ programs, isStepping }: RunContext, hash: Hex, code: Bytes): DecodedCode {
   if (!programs.has(hash))
-    programs.set(hash, tracer?.step ? new Program(code, true) : cache.memo(hash, { context: code }));
+    programs.set(hash, isStepping ? new Program(code, true) : cache.memo(hash, { context: code }));
   return programs.get(hash)!;
 }
 
@@ -53,7 +55,7 @@ function tryPay(frame: Frame): boolean {
 }
 
 function beginCreation(frame: Frame): void {
-  const { world, substate, origin, tracer } = frame.context;
+  const { world, substate, origin, isStepping } = frame.context;
   const { account, data } = frame.call;
   if (frame.parent && !world.mayCreate(frame.parent.call.target.address, origin.address)) throw MAY_NOT_DEPLOY;
   const { nonce, codeHash } = substate.recordOf(account);
@@ -62,7 +64,7 @@ function beginCreation(frame: Frame): void {
   substate.update(account, { nonce: 1n });
   if (!tryPay(frame)) return;
   frame.weigh(codeWeight(data.length));
-  frame.program = new Program(data, tracer?.step !== undefined);
+  frame.program = new Program(data, isStepping);
 }
 
 function callPrecompile(frame: Frame, precompile: Precompile): void {
@@ -73,7 +75,7 @@ function callPrecompile(frame: Frame, precompile: Precompile): void {
   frame.weigh(weight);
   if (weight > frame.context.stepWeightMax) throw new StepTooHeavy();
   const output = precompile.run(data);
-  if (output === null) throw INVALID_INPUT;
+  if (output === null) throw isPointEvaluation(precompile, data) ? NO_POINT_EVALUATION : INVALID_INPUT;
   frame.end('success', output);
 }
 
@@ -94,6 +96,7 @@ function callNative(frame: Frame): void {
     weigh,
   );
   frame.settle();
+  frame.mayLackGas = true;
   frame.useGas(logs.length === 0 ? NATIVE_READ_GAS : NATIVE_WRITE_GAS);
   for (const log of logs) frame.log(log);
   frame.end(isReverted ? 'reverted' : 'success', output);
@@ -139,20 +142,35 @@ function deploy(frame: Frame): void {
   frame.settle();
 }
 
+function halt(frame: Frame, error: Halt): void {
+  const { context } = frame;
+  const isLimited = Number.isFinite(context.workMax);
+  if (error instanceof LedgerHalt || (error === OUT_OF_GAS && frame.mayLackGas)) {
+    if (isLimited) context.failure = error;
+    else context.mayDeviate = true;
+  }
+  frame.end('halted', EMPTY);
+  frame.reason = (error === OUT_OF_GAS && frame.freeWeight <= 0 ? OUT_OF_GAS_BY_WEIGHT : error).message;
+  // Receipts of version 7 have this reason.
+  if (error === NO_POINT_EVALUATION && !isLimited) frame.reason = INVALID_INPUT.message;
+  frame.callee = null;
+  frame.gas = 0;
+  const unpaid = context.world.takeWeight();
+  frame.freeWeight -= unpaid;
+  context.work += unpaid * GAS_PER_WEIGHT;
+}
+
 /** Runs a frame until it has ended, waits for a callee, or pauses. */
 function advance(frame: Frame): void {
   try {
+    if (frame.context.failure !== null) throw frame.context.failure;
     if (frame.checkpoint === null) begin(frame);
     else if (frame.callee !== null) resume(frame, frame.callee);
     if (frame.outcome === null) interpret(frame);
     if (frame.outcome === 'success' && frame.isCreation) deploy(frame);
   } catch (error) {
     if (!(error instanceof Halt)) throw error;
-    frame.end('halted', EMPTY);
-    frame.reason = (error === OUT_OF_GAS && frame.freeWeight <= 0 ? OUT_OF_GAS_BY_WEIGHT : error).message;
-    frame.callee = null;
-    frame.gas = 0;
-    frame.freeWeight -= frame.context.world.takeWeight();
+    halt(frame, error);
   }
   const { outcome, output, reason } = frame;
   if (outcome === null) return;
@@ -163,7 +181,7 @@ function advance(frame: Frame): void {
 /** Uses the sender's nonce, and warms what a transaction finds warm. */
 function firstFrame(context: RunContext, message: Message, { gas, freeWeight }: RunOptions): Frame {
   const { substate, origin } = context;
-  const { to, value, data, accessList } = message;
+  const { to, value, data, accessList, isGasCut: mayLackGas = false } = message;
   const account = to === null ? nextContract(substate, origin, data, null) : substate.account(to);
   if (to !== null) substate.update(origin, { nonce: substate.recordOf(origin).nonce + 1n });
   substate.warmUp(origin);
@@ -176,7 +194,7 @@ function firstFrame(context: RunContext, message: Message, { gas, freeWeight }: 
   const kind = to === null ? 'CREATE' : 'CALL';
   return new Frame(
     context,
-    { kind, caller: origin, account, target: account, value, data, isStatic: false, gas, freeWeight },
+    { kind, caller: origin, account, target: account, value, data, isStatic: false, gas, freeWeight, mayLackGas },
     null,
   );
 }
@@ -194,6 +212,11 @@ export const run: Machine['run'] = function* (world, environment, message, optio
     codes: new Map(),
     programs: new Map(),
     stepWeightMax: options.stepWeightMax ?? Number.POSITIVE_INFINITY,
+    isStepping: options.tracer?.step !== undefined,
+    work: 0,
+    workMax: (options.weightMax ?? Number.POSITIVE_INFINITY) * GAS_PER_WEIGHT,
+    failure: null,
+    mayDeviate: false,
   };
   const first = firstFrame(context, message, options);
   for (let frame = first; ; yield) {
@@ -208,6 +231,8 @@ export const run: Machine['run'] = function* (world, environment, message, optio
     gasUsed: options.gas - first.gas,
     gasRefund: substate.refund,
     weight: options.freeWeight - first.freeWeight,
+    totalWeight: Math.min(context.work, context.workMax) / GAS_PER_WEIGHT,
+    mayDeviate: context.mayDeviate,
     output: first.output,
     created: first.isCreation && first.outcome === 'success' ? first.call.account.address : null,
     logs: substate.logs,

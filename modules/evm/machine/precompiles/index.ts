@@ -1,3 +1,4 @@
+import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Environment, Hex } from '../../rules/port.ts';
 import { addressIn } from '../words.ts';
 import { blake2f } from './blake2f.ts';
@@ -12,6 +13,10 @@ export type { Precompile };
 
 /** It verifies KZG proofs about blobs, which a ledger does not have. */
 const pointEvaluation: Precompile = { gas: () => 0, weight: () => 0, run: () => null };
+
+/** Whether Ethereum would check a proof. It refuses input of any other length, too. */
+export const isPointEvaluation = (precompile: Precompile, input: Bytes): boolean =>
+  precompile === pointEvaluation && input.length === 192;
 
 const CANCUN = {
   1: ecrecover,

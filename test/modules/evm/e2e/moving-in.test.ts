@@ -129,6 +129,7 @@ it('shows the pool on each node, and replaces a waiting transaction for a higher
   expect(await rpc('eth_getTransactionByHash', first)).toBeNull();
   expect((await other('eth_getFilterChanges', filter)).filter(hash => hash !== gap)).toEqual([first, second]);
   expect((await submit(rpc, next, 0n, 10n ** 30n)).message).toMatch(/^nonce too low/);
+  expect((await submit(rpc, 2n ** 64n - 1n, 0n, 0n)).message).toMatch(/^nonce has max value/);
   expect((await submit(rpc, next + 2, 0n, 10n ** 30n)).message).toMatch(/^insufficient funds/);
 });
 
@@ -166,6 +167,8 @@ it('traces each transaction of a block on the state that it has met, and reads t
   });
   const endless = await rpc('debug_traceCall', { data: '0x5b5f56' }, 'latest');
   expect(endless.message).toBe('the trace has more than 15 MiB; use callTracer, disableStack or limit');
+  const timed = await rpc('debug_traceCall', { data: '0x5b5f56' }, 'latest', { tracer: 'callTracer', timeout: '1us' });
+  expect(timed.message).toBe('execution timeout');
 });
 
 it('runs a call on a changed state', async () => {
@@ -180,6 +183,19 @@ it('runs a call on a changed state', async () => {
   const precompile = pad('0x04', { size: 20 });
   const replaced = await rpc('eth_call', { to: precompile }, 'latest', { [precompile]: { code: '0x00' } });
   expect(replaced.message).toContain('has no code or slots to override');
+  const atLastNonce = { [PAYEE]: { nonce: toHex(2n ** 64n - 1n) } };
+  for (const method of ['eth_call', 'eth_estimateGas', 'eth_createAccessList'])
+    expect((await rpc(method, { from: PAYEE, data: '0x00' }, 'latest', atLastNonce)).message).toMatch(/^nonce has max/);
+});
+
+it('estimates the gas with which a callee succeeds, also if its caller would go on without it', async () => {
+  // call(gas() / 2, PAYEE, 0, 0, 0, 0, 0), which fills five slots. The caller returns whether that has succeeded.
+  const codes = {
+    [bank]: { code: `0x5f5f5f5f5f73${PAYEE.slice(2)}5a60011cf15f5260205ff3` },
+    [PAYEE]: { code: `0x${'5a5a55'.repeat(5)}` },
+  };
+  const gas = await rpc('eth_estimateGas', { to: bank }, 'latest', codes);
+  expect(await rpc('eth_call', { to: bank, gas }, 'latest', codes)).toBe(pad('0x01'));
 });
 
 it('opens a timelock while nobody sends anything', async () => {

@@ -3,6 +3,7 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { bn254 } from '@noble/curves/bn254.js';
 import { p256 } from '@noble/curves/nist.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
+import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { toHex } from '../../../../ledger/types/bytes.ts';
 import { messageTo, number, transactOn, worldWith } from './world.ts';
 
@@ -131,7 +132,7 @@ const largeContracts = (start: string) =>
 const CONTRACTS = { manyContracts: () => largeContracts(''), sameContracts: () => largeContracts('6001615fff57') };
 
 /** Runs one of them as a transaction, and returns how long that took. */
-export function costlyRun(name: keyof typeof COSTLY_CODE, rulesVersion?: number) {
+export function costlyRun(name: keyof typeof COSTLY_CODE, rulesVersion: number = RULES_VERSION_MAX) {
   const { state } = worldWith(CONTRACTS[name as keyof typeof CONTRACTS]?.());
   const began = performance.now();
   const execution = transactOn(state, messageTo(null, COSTLY_CODE[name]), rulesVersion);

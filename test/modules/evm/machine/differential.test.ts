@@ -12,7 +12,7 @@ const FIRST_SEED = Number(process.env.FIRST_SEED ?? 0);
 
 const RUNNERS = {
   own: (world, message, gas) => runOn(world, message, { gas }),
-  traced: (world, message, gas) => runOn(world, message, { gas, tracer: { enter() {}, step() {}, exit() {} } }),
+  traced: (world, message, gas) => runOn(world, message, { gas, tracer: { enter() {}, step: () => true, exit() {} } }),
   library: (world, message, gas) =>
     machine.runVersion6(
       meteredWorld(world, () => ENDLESS_WEIGHT / 1_000),

@@ -64,7 +64,8 @@ it('traces the steps that geth does', async () => {
   for (let seed = 0; seed < 300; seed++) {
     const generated = programCase(seed);
     const steps = [];
-    const step = ({ pc, gas, depth, stack }) => steps.push([pc, gas, depth + 1, stack.slice(-3).map(quantity)].join());
+    const step = ({ pc, gas, depth, stack, height }) =>
+      steps.push([pc, gas, depth + 1, stack.slice(0, height).slice(-3).map(quantity)].join()) > 0;
     runOwn(generated, { enter() {}, step, exit() {} });
     const options = {
       blockOverrides,

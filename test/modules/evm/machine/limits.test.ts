@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { Overlay } from '../../../../ledger/state/overlay.ts';
+import { StructLogger } from '../../../../modules/evm/api/tracing/struct-logs.ts';
 import { hexOf, ZERO_HASH } from '../../../../modules/evm/rules/addresses.ts';
 import { intrinsicGas } from '../../../../modules/evm/rules/gas.ts';
 import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
@@ -12,10 +13,11 @@ const [OUTER, INNER] = ['0a', '0b'].map(byte => `0x${byte.repeat(20)}`);
 const names = Object.keys(COSTLY_CODE);
 
 describe('endless code', () => {
-  it.each(sized(['powers', 'ecrecover', 'newSlots', 'logs', 'manyContracts', 'sameContracts'], names))(
-    'ends %s below the weight of a transaction, and uses only its nonce',
-    name => {
-      const { state, execution } = costlyRun(name);
+  const some = sized(['powers', 'ecrecover', 'newSlots', 'logs', 'manyContracts', 'sameContracts'], names);
+  it.each(some.flatMap(name => [7, 8].map(version => [name, version])))(
+    'ends %s below the weight of a transaction in version %i, and uses only its nonce',
+    (name, version) => {
+      const { state, execution } = costlyRun(name, version);
       expect(execution).toMatchObject({ outcome: 'halted', gasUsed: 2 ** 24, logs: [] });
       expect(state.meter.weight).toBeLessThan(245_000);
       expect(state.writes().size).toBe(1);
@@ -27,7 +29,7 @@ describe('endless code', () => {
   });
 });
 
-describe('weight', () => {
+describe('weight in version 7', () => {
   it.each(
     sized(
       ['ecmul', 'logs'],
@@ -112,6 +114,13 @@ it.each([
   ['0x61c0015f5ff0', 'max initcode size exceeded'],
 ])('%s halts with the reason "%s"', (code, reason) => {
   expect(revertReasonOf(transactOn(worldWith().state, messageTo(null, code)).output)).toBe(reason);
+});
+
+it('tells a tracer of no instruction after its limit', () => {
+  const tracer = new StructLogger({ limit: 1_000 });
+  const step = vi.spyOn(tracer, 'step');
+  expect(runOn(worldWith().world, messageTo(null, '0x5b5f56'), { gas: 100_000, tracer }).gasUsed).toBe(100_000);
+  expect(step.mock.calls.length).toBeLessThan(20);
 });
 
 it('stops at a depth of 1,024, without using the stack of the host', () => {

@@ -65,8 +65,8 @@ it('reads an anchor without its value', () => {
   expect(refusalOf('anchorOf', SIGNER, id)).toBe('NOT_LINKED');
 });
 
-it('takes gas for the weight of a check once the free weight is used up', () => {
-  const { bid, ask } = start('x'.repeat(12_800));
+it('takes gas for the weight of a check once the free weight of version 7 is used up', () => {
+  const { bid, ask } = start('x'.repeat(12_800), 7);
   const [first, late] = [1, 45].map(times => ask('gasOf', ...argumentsOf(bid), times) as bigint);
   const inputBytes = bytesOf(dataOf(abi, 'open', ...argumentsOf(bid))).length;
   const weight = 40 + Math.floor(inputBytes / 4) + 50 + 100;

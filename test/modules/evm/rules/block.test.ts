@@ -91,8 +91,10 @@ it('has the CREATE2 deployer that Foundry knows, for those who may deploy', asyn
   );
   const salt = pad('0x07');
   const data = concat([salt, bank.bytecode]);
-  expect(ledger.block(await ledger.envelope({ to: CREATE2_DEPLOYER, data })).run.outcome).toBe('reverted');
-  expect(ledger.send(clerk, calling(CREATE2_DEPLOYER, data)).verdict).toBe('REVERTED');
+  expect(ledger.block(await ledger.envelope({ to: CREATE2_DEPLOYER, data })).run.outcome).toBe('halted');
+  expect(ledger.send(clerk, calling(CREATE2_DEPLOYER, data)).receipt).toMatchObject({
+    concerns: 'the sender may not deploy contracts',
+  });
   const expected = getContractAddress({ opcode: 'CREATE2', from: CREATE2_DEPLOYER, salt, bytecode: bank.bytecode });
   expect(ledger.send(manager, calling(CREATE2_DEPLOYER, data)).run.output).toBe(expected.toLowerCase());
 });

@@ -65,6 +65,17 @@ describe('evm.call', () => {
     expect(ledger.send(alice, saying, saying, saying, saying).receipt).toMatchObject({ code: 'TOO_MUCH_WORK' });
   });
 
+  it('gives a call all gas, however much the calls before it have weighed', () => {
+    const ledger = createEvmLedger();
+    const saying = calling(ledger.deploy(bytecode), dataOf(abi, 'say', 0, 2_000));
+    // mstore(0, gas()) log0(0, 32)
+    const showing = calling(null, '0x5a5f5260205fa0');
+    const [late, alone] = [[saying, saying, showing], [showing]].map(
+      all => ledger.send(alice, ...all).run.logs.at(-1)!,
+    );
+    expect(late.data).toBe(alone.data);
+  });
+
   it('has the bound of other operations on its events if it shares their transaction', () => {
     const ledger = createEvmLedger();
     const saying = calling(ledger.deploy(bytecode), dataOf(abi, 'say', 0, 2_000));

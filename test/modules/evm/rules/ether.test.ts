@@ -69,7 +69,7 @@ describe('the ether of a network', () => {
     };
     const reasons = [reasonOf(PAYEE, 1), reasonOf(tokenAddressOf('QRT'), 1), reasonOf(ALICE, 101)];
     expect(reasons).toEqual(['ACCOUNT_FROZEN', 'DEAD_END', null]);
-    expect(ledger.send(alice, paying(bank, dataOf(abi, 'bequeath', PAYEE), 5n)).verdict).toBe('REVERTED');
+    expect(ledger.send(alice, paying(bank, dataOf(abi, 'bequeath', PAYEE), 5n)).verdict).toBe('HALTED');
     expect(ledger.send(alice, paying(bank, dataOf(abi, 'bequeath', SIGNER), 5n)).verdict).toBe('ok');
     expect([balance(bank), balance(PAYEE), balance(SIGNER)]).toEqual([100n, 0n, 5n]);
   });

@@ -40,13 +40,12 @@ describe('more gas by vote', () => {
     expect(summaries.get(ledger.state.tree)!.gasMax).toBe(GAS_LIMIT);
   });
 
-  it('leaves room in a transaction for all the logs that it pays for, so that the nonce is used', async () => {
+  it('leaves room in a transaction for all the logs that it may emit, so that the nonce is used', async () => {
     const ledger = withMostGas();
-    // do log0(0, 0) while (gas() > 8192)
-    const logging = await ledger.envelope({ data: '0x5b5f5fa06120005a115f57', gas: BigInt(GAS_LIMIT) });
-    const { verdict, run } = ledger.block(logging);
-    expect([verdict, run.outcome]).toEqual(['ok', 'success']);
-    expect(run.gasUsed).toBeGreaterThan(GAS_LIMIT - 8_192);
-    expect(nonceOf(ledger.state.tree, SIGNER)).toBe(1n);
+    const logging = (count: number, nonce: number) =>
+      ledger.envelope({ data: `0x61${count.toString(16)}5b5f5fa06001900380600357`, gas: BigInt(GAS_LIMIT), nonce });
+    expect(ledger.block(await logging(14_900, 0)).run.logs).toHaveLength(14_900);
+    expect(ledger.block(await logging(15_000, 1))).toMatchObject({ verdict: 'ok', run: { outcome: 'halted' } });
+    expect(nonceOf(ledger.state.tree, SIGNER)).toBe(2n);
   });
 });

@@ -105,7 +105,7 @@ describe('a token as an ERC-20', () => {
     const at = ledger.deploy(probe.bytecode);
     ledger.send(alice, token('transfer', at, 50));
     const paying = dataOf(erc20Abi, 'transfer', SIGNER, 5);
-    expect([1, 2].map(how => ledger.read(at, probe.abi, 'relay', paying, how, false))).toEqual([false, false]);
+    expect([1, 2].map(how => ledger.read(at, probe.abi, 'relay', paying, how, false))).toEqual(['HALTED', false]);
     const { receipt } = ledger.send(alice, calling(at, dataOf(probe.abi, 'relayAndCatch', paying)));
     expect(receipt.events.map(event => event.kind)).toEqual(['evm.executed']);
     expect(ledger.read(at, probe.abi, 'relay', paying, 0, false)).toBe(true);

@@ -4,11 +4,15 @@ import { createAdmissionContext } from '../../../../ledger/admission.ts';
 import { buildBlock } from '../../../../ledger/build.ts';
 import { identify } from '../../../../ledger/crypto/ids.ts';
 import { createMempool, recordedNames } from '../../../../ledger/mempool/mempool.ts';
+import { Overlay } from '../../../../ledger/state/overlay.ts';
+import { evmAddressOf } from '../../../../ledger/system/members/alias.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { revoke } from '../../../../modules/evm/rules/allow.ts';
-import { nonceOf } from '../../../../modules/evm/rules/state.ts';
+import { call } from '../../../../modules/evm/rules/call.ts';
+import { NO_ACCOUNT, NONCE_MAX } from '../../../../modules/evm/rules/port.ts';
+import { evmAccounts, nonceOf } from '../../../../modules/evm/rules/state.ts';
 import { transact } from '../../../../modules/evm/rules/transact.ts';
 import { alice, bob, clerk, manager, op } from '../../../unit/ledger/fixtures.ts';
 import { artifactOf } from '../contracts.ts';
@@ -80,6 +84,21 @@ describe('an Ethereum transaction', () => {
     expect(ledger.block(envelope).run).toMatchObject({ outcome: 'halted', gasUsed: 2 ** 24 });
   });
 
+  it('cannot use the last nonce from version 8 on, which only an import can reach', async () => {
+    const [earlier, ledger] = [withSigner(7), withSigner(8)];
+    const envelope = await ledger.envelope({ to: SIGNER, nonce: NONCE_MAX as never });
+    expect(() => earlier.block(envelope)).toThrow('NONCE_AHEAD');
+    expect(() => ledger.block(envelope)).toThrow('WRONG_KEYS');
+    const state = new Overlay(ledger.state.tree);
+    evmAccounts.set(state, { ...NO_ACCOUNT, nonce: NONCE_MAX }, evmAddressOf(alice.address));
+    const context = { state, sender: { address: alice.address, roles: ['manage'] }, chainId: '1', time: 1, emit() {} };
+    const deployUnder = rulesVersion =>
+      call.apply({ ...context, height: 9, rulesVersion } as never, { to: null, data: EMPTY });
+    expect(deployUnder(8)).toMatchObject({ code: 'HALTED', concerns: 'nonce has max value' });
+    // The ledger records that as MODULE_FAILED.
+    expect(() => deployUnder(7)).toThrow('out of range');
+  });
+
   it('takes effect once, in whatever envelope', async () => {
     const ledger = withSigner();
     const envelope = await ledger.envelope({ to: SIGNER });
@@ -94,6 +113,7 @@ describe('an Ethereum transaction', () => {
   it.each([
     [6, 'overworked', 700, 4],
     [7, 'halted', 9_000, 10],
+    [8, 'halted', 9_000, 10],
   ])('uses its nonce, and changes nothing else, however it fails in version %i', async (version, end, logs, long) => {
     const ledger = withSigner(version);
     const to = ledger.deploy(bytecode);
