@@ -970,8 +970,8 @@ export interface EvmCall {
 }
 
 /**
- * Without `tracer`, the trace has each instruction. `limit` ends it after about so many bytes. `timeout`
- * is ignored.
+ * Without `tracer`, the trace has each instruction. `limit` ends it after about so many bytes. A run that
+ * takes longer than `timeout` ends with an error.
  */
 export interface EvmTraceOptions {
   readonly tracer?: ('callTracer' | '') | null;
@@ -981,6 +981,7 @@ export interface EvmTraceOptions {
   readonly disableStack?: boolean | null;
   readonly disableStorage?: boolean | null;
   readonly limit?: number | null;
+  readonly timeout?: string | null;
   readonly stateOverrides?: Readonly<
     Record<
       string,
@@ -2157,6 +2158,7 @@ export interface Methods {
       /** Whether a member has allowed it to send Ethereum transactions. */
       readonly maySend: boolean;
       readonly mayDeploy: boolean;
+      /** An import can bring one above 2^53, of which only `eth_getTransactionCount` has all digits. */
       readonly nonce: number;
       /** 0 unless it is a contract. */
       readonly codeBytes: number;
@@ -2251,7 +2253,10 @@ export interface Methods {
     },
     string
   >;
-  /** Returns a gas limit with which a call succeeds: at least a quarter more than it uses. */
+  /**
+   * Returns a gas limit with which a call does the same as with all gas: at least a quarter more than it
+   * uses.
+   */
   readonly eth_estimateGas: Method<
     {
       call: EvmCall;

@@ -12,7 +12,11 @@ const DECODED = {
   name: ['text', '', 'or null'],
   signature: ['text', 'Such as `transfer(address,uint256)`.', 'or null'],
   arguments: ['json', 'By name, or else by position. Integers are decimal texts, in base units.', 'or null'],
-  text: ['text', 'For people: with amounts in their units, and addresses by their members.', 'or null'],
+  text: [
+    'text',
+    'For people: with the amounts of ERC-20 and ERC-4626 in their units, and addresses by their members.',
+    'or null',
+  ],
 } as const;
 
 const columnsOf = (decoded: Decoded | undefined) => ({

@@ -8,6 +8,7 @@ import type { Hex } from '../../evm/rules/port.ts';
 import { type Contract, type Contracts, solidityErrors } from './contracts.ts';
 import { eventKey, type Item } from './interface.ts';
 import type { decodedObject } from './schemas.ts';
+import type { Place } from './standards.ts';
 import { Units } from './units.ts';
 import { type Argument, textOf, Wording } from './words.ts';
 
@@ -61,21 +62,21 @@ export class Decoder {
 
   *call(contract: Contract, data: Hex): Coroutine<Decoded | null> {
     const item = yield* this.#contracts.item(contract, 'functions', data.slice(0, 10));
-    return item && (yield* this.#decoded(contract, item, decodeValues(item.inputs, `0x${data.slice(10)}`)));
+    return item && (yield* this.#decoded(contract, 'call', item, decodeValues(item.inputs, `0x${data.slice(10)}`)));
   }
 
   *revert(contract: Contract, data: Hex): Coroutine<Decoded | null> {
     const selector = data.slice(0, 10);
     const item =
       (yield* solidityErrors()).errors.get(selector) ?? (yield* this.#contracts.item(contract, 'errors', selector));
-    return item && (yield* this.#decoded(contract, item, decodeValues(item.inputs, `0x${data.slice(10)}`)));
+    return item && (yield* this.#decoded(contract, 'revert', item, decodeValues(item.inputs, `0x${data.slice(10)}`)));
   }
 
   *log(contract: Contract, data: Hex, topics: readonly string[]): Coroutine<Decoded | null> {
     const item = yield* this.#contracts.item(contract, 'events', eventKey(topics[0] ?? '', topics.length));
     if (item === null) return null;
     const inputs = item.inputs.map((input, at) => (item.indexed[at] ? asTopic(input) : input));
-    return yield* this.#decoded(contract, { ...item, inputs }, valuesOfLog(inputs, item, topics, data));
+    return yield* this.#decoded(contract, 'log', { ...item, inputs }, valuesOfLog(inputs, item, topics, data));
   }
 
   /** The constructor of a proxy is its own. */
@@ -84,21 +85,27 @@ export class Decoder {
     if (own === undefined) return null;
     const inputs = own.constructorInputs;
     const item = { name: 'constructor', signature: `constructor${typesOf(inputs)}`, inputs };
-    return yield* this.#decoded(contract, item, yield* argumentsAtEnd(inputs, data));
+    return yield* this.#decoded(contract, 'call', item, yield* argumentsAtEnd(inputs, data));
   }
 
-  *results(contract: Contract, { name, outputs }: Item, data: Hex): Coroutine<Argument[] | null> {
+  *results(contract: Contract, { signature, outputs }: Item, data: Hex): Coroutine<Argument[] | null> {
     const values = decodeValues(outputs, data);
-    return values && (yield* this.#wording(contract).of(outputs, values, outputs.length === 1 ? name : ''));
+    const meanings = outputs.length === 1 ? yield* this.units.meaningsOf(contract, 'result', signature) : [];
+    return values && (yield* this.#wording(contract).of(outputs, values, meanings));
   }
 
   #wording(contract: Contract): Wording {
     return new Wording(this.#contracts, this.units, contract);
   }
 
-  *#decoded(contract: Contract, item: Pick<Item, 'name' | 'signature' | 'inputs'>, values: Values): Coroutine<Decoded> {
-    const { name, signature, inputs } = item;
-    const described = values && (yield* this.#wording(contract).of(inputs, values));
+  *#decoded(
+    contract: Contract,
+    place: Place,
+    { name, signature, inputs }: Pick<Item, 'name' | 'signature' | 'inputs'>,
+    values: Values,
+  ): Coroutine<Decoded> {
+    const meanings = yield* this.units.meaningsOf(contract, place, signature);
+    const described = values && (yield* this.#wording(contract).of(inputs, values, meanings));
     const text = `${name}(${described === null ? '…' : textOf(described)})`;
     return { contract: contract.name, name, signature, arguments: described, text };
   }

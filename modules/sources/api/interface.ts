@@ -25,6 +25,9 @@ export interface Interface {
   readonly constructorInputs: readonly Parameter[];
 }
 
+const hashOf = (signature: string): string => hexOf(keccak256(utf8(signature)));
+export const selectorOf = (signature: string): string => hashOf(signature).slice(0, 10);
+
 /** The `Transfer` of ERC-20 and that of ERC-721 differ only in the number of their topics. */
 export const eventKey = (topic: string, topicCount: number): string => `${topic} ${topicCount}`;
 
@@ -42,7 +45,7 @@ export function* interfaceOf(abi: readonly unknown[]): Coroutine<Interface> {
     if (type === 'constructor') constructorInputs = inputs ?? [];
     if (!isIdentifier(name) || inputs === null || outputs === null) continue;
     const signature = name + typesOf(inputs);
-    const hash = hexOf(keccak256(utf8(signature)));
+    const hash = hashOf(signature);
     const indexed = inputs.map((_, at) => given.inputs[at].indexed === true);
     // Solidity before 0.4.16 has only `constant`.
     const isView = ['view', 'pure'].includes(given.stateMutability) || given.constant === true;

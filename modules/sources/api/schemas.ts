@@ -45,7 +45,7 @@ export const decodedObject = named(
     name: note('Of the function, event or error; `constructor` for a deployment.', textLike('deposit')),
     signature: textLike('deposit(uint256)'),
     arguments: note('null if the data does not fit the signature.', nullable(v.array(argumentObject))),
-    text: textLike('deposit(amount: 12.50 QRT)'),
+    text: textLike('deposit(amount: 1250)'),
   }),
 );
 

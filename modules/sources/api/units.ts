@@ -1,7 +1,4 @@
-/**
- * Which numbers are amounts, and of which token. An ABI does not say, so this goes by the names that the standards and
- * most contracts use. Where that leaves a doubt, a number stays as it is.
- */
+/** Which numbers have a unit, and which one. Where no standard says so, a number stays as it is. */
 import { formatAmount } from '../../../client/text/amount.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
@@ -9,7 +6,9 @@ import { decodeValues } from '../../evm/abi/decode.ts';
 import type { Hex } from '../../evm/rules/port.ts';
 import { withoutLateZeros } from '../client/amounts.ts';
 import type { Contract, Contracts } from './contracts.ts';
+import { selectorOf } from './interface.ts';
 import { addressIn } from './proxies.ts';
+import { ERC_20, ERC_4626, type Meaning, type Place, type Standard } from './standards.ts';
 
 export interface Unit {
   readonly address: Hex;
@@ -20,19 +19,8 @@ export interface Unit {
 
 const DECIMALS = '0x313ce567';
 const SYMBOL = '0x95d89b41';
-const TRANSFER = '0xa9059cbb';
+const ASSET = '0x38d52e0f';
 const DECIMALS_MAX = 36n;
-
-/** In ERC-20, its errors of ERC-6093, and ERC-4626. */
-const OF_ITSELF = /^(value|wad|shares|balance|allowance|needed|balanceOf|totalSupply)$/;
-const OF_ITS_TOKEN = /^(assets|totalAssets)$/;
-const OF_EITHER = /^amount$/;
-
-/** Solidity's authors put underscores around a name to tell it from that of a variable. */
-export const bare = (name: string): string => name.replace(/^_+|_+$/g, '');
-
-export const isAmountName = (name: string): boolean =>
-  [OF_ITSELF, OF_ITS_TOKEN, OF_EITHER].some(each => each.test(name));
 
 export const amountText = (units: string, { decimals, symbol }: Unit): string =>
   `${withoutLateZeros(formatAmount(BigInt(units), decimals))} ${symbol}`;
@@ -40,7 +28,7 @@ export const amountText = (units: string, { decimals, symbol }: Unit): string =>
 export class Units {
   readonly #contracts: Contracts;
   readonly #units = new Map<Hex, Unit | null>();
-  readonly #held = new Map<Hex, readonly (Hex | null)[]>();
+  readonly #assets = new Map<Hex, Hex | null>();
 
   constructor(contracts: Contracts) {
     this.#contracts = contracts;
@@ -58,8 +46,7 @@ export class Units {
     if (contract === null) return null;
     const { token } = contract;
     if (token !== null) return { address, decimals: tokens.get(contracts.state, token)!.decimals, symbol: token };
-    for (const selector of [TRANSFER, DECIMALS])
-      if ((yield* contracts.item(contract, 'functions', selector)) === null) return null;
+    if (!(yield* this.#follows(contract, ERC_20))) return null;
     const decimals = yield* contracts.word(address, DECIMALS);
     if (decimals === null || decimals > DECIMALS_MAX) return null;
     const [symbol] =
@@ -68,29 +55,23 @@ export class Units {
     return { address, decimals: Number(decimals), symbol: `"${isPlain ? symbol : contract.name}"` };
   }
 
-  /** An entry for each function that names a token. Only that of a sole `token()` or `asset()` has its address. */
-  *#heldBy(contract: Contract): Coroutine<readonly (Hex | null)[]> {
-    const known = this.#held.get(contract.address);
-    if (known !== undefined) return known;
-    const getters = (yield* this.#contracts.views(contract)).filter(
-      ({ name, outputs }) => /token|asset/i.test(name) && outputs.some(({ type }) => type.startsWith('address')),
-    );
-    const isClear = getters.length === 1 && /^(token|asset)\(\)$/.test(getters[0]!.signature);
-    const held = isClear
-      ? [addressIn(yield* this.#contracts.word(contract.address, getters[0]!.selector))]
-      : getters.map(() => null);
-    this.#held.set(contract.address, held);
-    return held;
+  *#follows(contract: Contract, { required }: Standard): Coroutine<boolean> {
+    for (const signature of required)
+      if ((yield* this.#contracts.item(contract, 'functions', selectorOf(signature))) === null) return false;
+    return true;
   }
 
-  /** The unit of the number `name`. `named` are the tokens that the arguments beside it name. */
-  *ofAmount(contract: Contract, name: string, named: readonly (Hex | null)[]): Coroutine<Unit | null> {
-    const own = yield* this.of(contract.address);
-    const others = named.length > 0 ? named : yield* this.#heldBy(contract);
-    if (OF_ITSELF.test(name)) return named.length === 0 ? own : null;
-    if (OF_EITHER.test(name) && others.length === 0) return own;
-    if (OF_EITHER.test(name) && own !== null && named.length === 0) return null;
-    const [only = null] = others;
-    return only !== null && others.length === 1 ? yield* this.of(only) : null;
+  /** One for each `uint256` of a call, result, log or error; none if that is not known. */
+  *meaningsOf(contract: Contract, place: Place, signature: string): Coroutine<readonly Meaning[]> {
+    const key = `${place} ${signature}` as const;
+    const standard = [ERC_20, ERC_4626].find(({ meanings }) => key in meanings);
+    if (standard === undefined || (yield* this.of(contract.address)) === null) return [];
+    return standard === ERC_20 || (yield* this.#follows(contract, standard)) ? standard.meanings[key]! : [];
+  }
+
+  *ofAsset({ address }: Contract): Coroutine<Unit | null> {
+    if (!this.#assets.has(address)) this.#assets.set(address, addressIn(yield* this.#contracts.word(address, ASSET)));
+    const asset = this.#assets.get(address);
+    return asset ? yield* this.of(asset) : null;
   }
 }

@@ -1,4 +1,4 @@
-/** Puts decoded values into words: addresses with their members, amounts in their units, and deadlines as times. */
+/** Puts decoded values into words: addresses with their members, amounts in their units, and times as dates. */
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { formatTimestamp, type ValueOf } from '../../../node/module.ts';
 import type { Value } from '../../evm/abi/decode.ts';
@@ -7,7 +7,8 @@ import type { Hex } from '../../evm/rules/port.ts';
 import { memberOf } from '../../evm/rules/state.ts';
 import type { Contract, Contracts } from './contracts.ts';
 import type { argumentObject, wordObject } from './schemas.ts';
-import { amountText, bare, isAmountName, type Units } from './units.ts';
+import type { Meaning } from './standards.ts';
+import { amountText, type Units } from './units.ts';
 
 type Word = ValueOf<typeof wordObject>;
 export type Argument = ValueOf<typeof argumentObject>;
@@ -15,8 +16,7 @@ export type Argument = ValueOf<typeof argumentObject>;
 /** Of the arrays and structs of one call or log. Each can take a look-up, and `value` has all. */
 const ITEMS_MAX = 50;
 const TEXT_LENGTH_MAX = 300;
-const TIME_NAME = /^(deadline|expiry|expiration|expiresAt|timestamp|validUntil|validAfter|validBefore)$/;
-/** Seconds from 2001 to 2286. Other numbers stand for blocks, or for "never". */
+/** Seconds from 2001 to 2286. Larger numbers stand for "never". */
 const SECONDS = /^\d{10}$/;
 const UNLIMITED = String(2n ** 256n - 1n);
 
@@ -32,14 +32,6 @@ function jsonOf({ list, components }: Parameter, value: Value): unknown {
   return Object.fromEntries(components!.map((each, at) => [each.name || at, jsonOf(each, value[at]!)]));
 }
 
-/** The parameters that may say of which token an amount beside them is. Null stands for one that is not clear. */
-function tokensAmong(parameters: readonly Parameter[], values: readonly Value[]): (Hex | null)[] {
-  return parameters.flatMap(({ name, type }, at) => {
-    if (!/token|asset|currency/i.test(name) || !type.includes('address')) return [];
-    return type === 'address' && /^(token|asset)$/.test(bare(name)) ? (values[at] as Hex) : null;
-  });
-}
-
 /** For the values of one call, log or revert of a contract. */
 export class Wording {
   readonly #contracts: Contracts;
@@ -53,22 +45,23 @@ export class Wording {
     this.#contract = contract;
   }
 
-  /** `meaning` stands in for the name of a parameter that has none, such as the result of `totalSupply`. */
-  *of(parameters: readonly Parameter[], values: readonly Value[], meaning = ''): Coroutine<Argument[]> {
-    const tokens = tokensAmong(parameters, values);
+  /** `meanings` are those of the parameters of the type `uint256`, in their order. */
+  *of(parameters: readonly Parameter[], values: readonly Value[], meanings: readonly Meaning[]): Coroutine<Argument[]> {
+    const left = meanings.values();
     const described: Argument[] = [];
     for (const [at, parameter] of parameters.entries()) {
       const { name, type } = parameter;
-      const words = yield* this.#words({ ...parameter, name: name || meaning }, values[at]!, tokens);
-      described.push({ name, type, value: jsonOf(parameter, values[at]!), words });
+      const value = values[at]!;
+      const meaning = type === 'uint256' ? left.next().value : undefined;
+      const words = meaning ? [yield* this.#quantity(value as string, meaning)] : yield* this.#words(parameter, value);
+      described.push({ name, type, value: jsonOf(parameter, value), words });
     }
     return described;
   }
 
-  *#words(parameter: Parameter, value: Value, tokens: readonly (Hex | null)[]): Coroutine<Word[]> {
-    if (typeof value !== 'object') return [yield* this.#word(parameter, String(value), tokens)];
+  *#words(parameter: Parameter, value: Value): Coroutine<Word[]> {
+    if (typeof value !== 'object') return [yield* this.#word(parameter, String(value))];
     const { list, components } = parameter;
-    const named = components ? [...tokens, ...tokensAmong(components, value)] : tokens;
     const words = [plain(list ? '[' : '{')];
     for (const [at, item] of value.entries()) {
       const inner = list ? list.item : components![at]!;
@@ -78,18 +71,23 @@ export class Wording {
         break;
       }
       words.push(plain(list || !inner.name ? comma : `${comma}${inner.name}: `));
-      words.push(...(yield* this.#words(inner, item, named)));
+      words.push(...(yield* this.#words(inner, item)));
     }
     return [...words, plain(list ? ']' : '}')];
   }
 
-  *#word({ name, type }: Parameter, value: string, tokens: readonly (Hex | null)[]): Coroutine<Word> {
+  *#word({ type }: Parameter, value: string): Coroutine<Word> {
     if (type === 'string') return plain(JSON.stringify(cut(value)));
     if (type === 'address') return { type: 'address', text: yield* this.#addressText(value as Hex), value };
-    if (!type.startsWith('uint')) return plain(cut(value));
-    if (TIME_NAME.test(bare(name)) && SECONDS.test(value))
-      return { type: 'time', text: formatTimestamp(1_000 * Number(value)), value };
-    const unit = isAmountName(bare(name)) ? yield* this.#units.ofAmount(this.#contract, bare(name), tokens) : null;
+    return plain(cut(value));
+  }
+
+  *#quantity(value: string, meaning: Meaning): Coroutine<Word> {
+    if (meaning === 'time')
+      return SECONDS.test(value) ? { type: 'time', text: formatTimestamp(1_000 * Number(value)), value } : plain(value);
+    const unit = yield* meaning === 'own'
+      ? this.#units.of(this.#contract.address)
+      : this.#units.ofAsset(this.#contract);
     if (unit === null) return plain(value);
     if (value === UNLIMITED) return plain(`any amount of ${unit.symbol}`);
     return { type: 'amount', text: amountText(value, unit), value, token: unit.address };

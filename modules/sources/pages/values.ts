@@ -21,7 +21,7 @@ export function callFacts({ name, arguments: given }: Decoded): Part {
   return facts([['Function', html`<b>${name}</b>`], ...(lines ?? [misfit])]);
 }
 
-/** Such as `deposit(amount: 12.50 QRT)`. */
+/** Such as `deposit(amount: 1250)`. */
 export function decodedLine({ name, arguments: given }: Decoded): Html {
   const shown: Part[] = [];
   let length = 0;

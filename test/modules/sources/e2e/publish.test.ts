@@ -87,15 +87,13 @@ it('continues an upload that was cut off, and sends nothing the next time', asyn
 it('shows calls, logs and reverts by name, and keeps their strings text', async () => {
   ({ id: offered } = await quorate('contract', 'send', market, 'offer', terms(HOSTILE), '5', ...as('org0')));
   const sent = (await runCommand(line('tx', 'get', offered))).stdout;
-  expect(sent).toContain('offer(terms: {token: token QRT, amount: 12.50 QRT, notes: ["<img src=x>\\u001b[2J');
+  expect(sent).toContain('offer(terms: {token: token QRT, amount: 1250, notes: ["<img src=x>\\u001b[2J');
   expect(sent).toMatch(/Offered\(by: org0 \(0x\w{40}\), key: 0x\w{64}, offer: \{/);
   expect(sent).not.toMatch(/[\p{Bidi_Control}\0]/u);
   expect((await quorate('tx', 'get', offered)).contractCalls).toMatchObject([
     { contract: 'Market', call: { name: 'offer', arguments: { terms: { amount: '1250', notes: [HOSTILE] } } } },
   ]);
-  expect(await words(`/tx/${offered}`)).toContain(
-    'Call of offer(terms: {token: QRT, amount: 12.50 QRT, notes: ["&lt;img',
-  );
+  expect(await words(`/tx/${offered}`)).toContain('Call of offer(terms: {token: QRT, amount: 1250, notes: ["&lt;img');
   for (const path of [`/tx/${offered}`, `/contract/${market}`, '/'])
     expect(await markup(path)).not.toMatch(/<img|<script>|\u202e|<!--/);
 
@@ -107,7 +105,7 @@ it('shows calls, logs and reverts by name, and keeps their strings text', async 
 
 it('shows the source and the views, also if one of them never ends', async () => {
   const page = await words(`/contract/${market}`);
-  expect(page).toMatch(/count 1 endless No result: it halts: out of gas/);
+  expect(page).toMatch(/count 1 endless No result: it takes too long here/);
   expect(page).toContain('\n// &lt;/pre&gt;&lt;script&gt;alert(1)&lt;/script&gt;\ncontract Market {');
   expect(await words(`/contract/${market}/view?function=double(uint256)&a0=21`)).toContain('Result 42');
   expect(await words(`/contract/${market}/view?function=double(uint256)&a0=x`)).toContain('Write a whole number');
@@ -163,7 +161,7 @@ it('exports calls, logs and errors by name', async () => {
   const calls = await db.query(`SELECT * FROM contract_calls WHERE address = '${market}' ORDER BY height`);
   expect(calls).toMatchObject([
     { contract: 'Market', name: 'constructor', succeeded: 1 },
-    { name: 'offer', succeeded: 1, error: null, text: expect.stringContaining('amount: 12.50 QRT') },
+    { name: 'offer', succeeded: 1, error: null, text: expect.stringContaining('amount: 1250') },
     { name: 'offer', succeeded: 0, error: 'TooMany', error_arguments: '{"count":"2","most":"1"}' },
   ]);
   expect(JSON.parse(calls[1]!.arguments as string).terms.notes).toEqual([HOSTILE.replace('\0', '\ufffd')]);
@@ -171,6 +169,33 @@ it('exports calls, logs and errors by name', async () => {
   expect(await db.query(/^```sql\n(.*?)^```$/ms.exec(manual)![1]!)).toContainEqual(
     expect.objectContaining({ contract: 'Coin', amount: '1500000000000000000' }),
   );
+});
+
+it('decodes the results, errors and events of overloaded functions, however their signature is written', async () => {
+  const file = write(
+    'prices/Prices.sol',
+    `contract Prices {
+      event Quoted(uint count);
+      event Quoted(string item);
+      error Unknown(string item);
+      function quote(uint count) external returns (uint, string memory) { emit Quoted(count); return (250 * count, "EUR"); }
+      function quote(string calldata item) external returns (bool) {
+        if (bytes(item).length > 3) revert Unknown(item);
+        emit Quoted(item);
+        return true;
+      }
+    }`,
+  );
+  const prices = await deploy(file);
+  await quorate(...publishing(prices, file));
+  for (const signature of ['quote(uint256)', 'quote(uint count)'])
+    expect(await quorate('contract', 'call', prices, signature, '4')).toMatchObject({ result: ['1000', 'EUR'] });
+  expect(await quorate('contract', 'send', prices, 'quote(string)', 'tea', ...as('org0'))).toMatchObject({
+    result: true,
+    logs: [{ event: 'Quoted', arguments: { item: 'tea' } }],
+  });
+  const { stderr } = await runCommand(line('contract', 'call', prices, 'quote(string) returns (bool)', 'coffee'));
+  expect(stderr).toContain('reverts with Unknown("coffee")');
 });
 
 const SHOP = 'contract Shop { uint public immutable price; constructor(uint p) { price = p; } }';
