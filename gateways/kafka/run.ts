@@ -1,6 +1,6 @@
 /** Runs the export to Kafka for the command line. */
 import type { Context } from '../../cli/context.ts';
-import { usageError } from '../../cli/fault.ts';
+import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
 import type { EventOptions } from '../follower/options.ts';
 import { runEventExport } from '../follower/run.ts';
 import { type AccessOptions, readAccess } from './access.ts';
@@ -21,10 +21,9 @@ export async function runExport(options: RunOptions, context: Context): Promise<
       '--topic is no name for a topic of events',
       `give up to ${TOPIC_LENGTH_MAX} of A-Z, a-z, 0-9 and ._-, without __ at the start or ${CURSOR_SUFFIX} at the end`,
     );
-  // Wrong options are reported without waiting for a node.
-  await readAccess(options);
+  const onFault = (error: unknown): void => context.output.warn(faultLine(faultOf(error)));
+  const access = await readAccess(options, { signal: new AbortController().signal, onFault });
   await runEventExport(options, context, { to: topic, anew: ANEW }, run =>
-    // The files are read for each connection, as an export outlives its certificate.
-    exportToKafka(run, topic, async () => connect(await readAccess(options), run.follower.callOptions.signal)),
+    exportToKafka(run, topic, () => connect(access, run.follower.callOptions.signal)),
   );
 }

@@ -86,7 +86,7 @@ export function postgresAt(url: string, schema: string): Target {
     };
     // A new one reads the certificates again, which may have been renewed.
     const pool = createPool(url, config, ignore);
-    const client = await pool.connect().catch(fail);
+    const client = await pool.connect().catch(error => pool.end().then(() => fail(error)));
     client.on('error', ignore);
     const query: Query = (sql, values) => client.query(sql, values).then(({ rows }) => rows, fail);
     const db = databaseOf(schema, query, () => {

@@ -39,7 +39,7 @@ const optionsOf = ({ brokers, tls, login }: Access): BaseOptions => ({
   retries: false,
   // Later versions are for brokers, and need the right to act as one.
   apiVersions: { [AddPartitionsToTxnId]: ({ candidateVersion }) => Math.min(candidateVersion, 3) },
-  ...(tls && { tls: { ...tls, allowPartialTrustChain: true } }),
+  ...(tls && { tls }),
   ...(login && {
     sasl: { mechanism: login.mechanism as SASLMechanismValue, username: login.user, password: login.password },
   }),
