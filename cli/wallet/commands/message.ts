@@ -73,14 +73,12 @@ export function registerWalletMessages(wallet: Command): void {
     });
 }
 
-/** Returns null if no node is at hand. A node that is there but cannot tell is a fault. */
-async function fetchAccount({ rpc, output }: Context, address: Address): Promise<AccountState | null> {
+/** Without the ledger, a key that was stolen and replaced would pass. */
+async function fetchAccount({ rpc }: Context, address: Address): Promise<AccountState> {
   const account = await unlessDown(rpc).call('account_get', { address });
   if (account.ok) return account.value;
-  if (account.error.code !== 'UNREACHABLE')
-    throw new FaultError({ ...account.error, hint: `${account.error.hint}; with --offline, no node is asked` });
-  output.warn(`warning: the account's present keys were not checked: ${account.error.message}`);
-  return null;
+  const hint = `${account.error.hint}; --offline asks no node, and so also accepts a key that was replaced`;
+  throw new FaultError({ ...account.error, hint });
 }
 
 function checkControl({ address, keys, threshold, suspended }: AccountState, publicKey: string): void {

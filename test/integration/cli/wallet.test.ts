@@ -188,10 +188,19 @@ describe('messages', () => {
     const { address, signature } = signed.json<{ address: string; signature: string }>();
     for (const signer of ['alice', address]) {
       const args = ['wallet', 'verify', signer, '--message', 'I am alice', '--signature', signature, '--json'];
-      for (const nodes of [['--offline'], ['--rpc', await deadUrl()]])
-        expect((await run(...args, ...nodes)).json()).toMatchObject({ valid: true, address, checkedOnLedger: false });
+      expect((await run(...args, '--offline')).json()).toMatchObject({ valid: true, address, checkedOnLedger: false });
+      expect((await run(...args, '--rpc', await deadUrl())).stderr).toMatch(/^error: UNREACHABLE: .+ --offline /);
     }
-    const other = await run('wallet', 'verify', 'alice', '--message', 'I am bob', '--signature', signature);
+    const other = await run(
+      'wallet',
+      'verify',
+      'alice',
+      '--message',
+      'I am bob',
+      '--signature',
+      signature,
+      '--offline',
+    );
     expect(other).toMatchObject({ code: 1, stdout: '', stderr: expect.stringMatching(/^error: SIGNATURE_INVALID: /) });
   });
 });
