@@ -64,6 +64,21 @@ it.each([
   expect(sent).toMatchObject({ error: { message } });
 });
 
+it('sends nothing when another network with the same chain id answers at the address of a client', async () => {
+  let genesisId = '01'.repeat(32);
+  const node = await startStubServer(method =>
+    method === 'chain_getStatus'
+      ? { result: { chainId: 'test', genesisId, now: new Date().toISOString() } }
+      : failure('UNKNOWN_SENDER'),
+  );
+  onTestFinished(() => node.close());
+  const rpc = rpcClient({ urls: [node.url] });
+  const send = () => sendOperations(rpc, { address, key }, [operationOf(put, price)]);
+  expect(await send()).toMatchObject({ error: { code: 'UNKNOWN_SENDER' } });
+  genesisId = '02'.repeat(32);
+  expect(await send()).toMatchObject({ error: { code: 'OTHER_NETWORK' } });
+});
+
 it('returns the earlier transaction if the name was used for other operations', async () => {
   const id = '0e'.repeat(32);
   const node = await startStubServer(method => {
