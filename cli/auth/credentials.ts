@@ -1,11 +1,10 @@
 /** How commands prove to nodes who calls: with a token, and with a client certificate. */
 import { type Command, Option } from 'commander';
 import { bareToken } from '../../client/rpc/node-url.ts';
-import { readNamedFile } from '../../node/rpc/auth/files.ts';
 import type { TlsFiles } from '../../node/rpc/auth/tls.ts';
-import { watch } from '../../node/rpc/auth/watch.ts';
 import { faultLine, faultOf, usageError } from '../fault.ts';
 import type { Output } from '../output/output.ts';
+import { followExtraAuthorities } from './extra-authorities.ts';
 
 export interface Credentials {
   readonly authToken?: string | undefined;
@@ -14,7 +13,7 @@ export interface Credentials {
   readonly tlsClientKey?: string | undefined;
 }
 
-const TLS_OPTIONS = { ca: '--tls-ca', cert: '--tls-client-cert', key: '--tls-client-key' };
+export const TLS_OPTIONS = { ca: '--tls-ca', cert: '--tls-client-cert', key: '--tls-client-key' };
 
 export function addCredentialOptions(program: Command): void {
   program
@@ -40,25 +39,20 @@ export function checkedToken(token: string): string {
   );
 }
 
-export async function readTlsFiles({ tlsCa, tlsClientCert, tlsClientKey }: Credentials): Promise<TlsFiles> {
+export function tlsPathsOf({ tlsCa, tlsClientCert, tlsClientKey }: Credentials): TlsFiles {
   if (!tlsClientCert !== !tlsClientKey)
     throw usageError('--tls-client-cert and --tls-client-key go together', 'give both');
-  const read = (option: string, path?: string) => (path ? readNamedFile(option, path) : undefined);
-  return {
-    ca: await read(TLS_OPTIONS.ca, tlsCa),
-    cert: await read(TLS_OPTIONS.cert, tlsClientCert),
-    key: await read(TLS_OPTIONS.key, tlsClientKey),
-  };
+  return { ca: tlsCa, cert: tlsClientCert, key: tlsClientKey };
 }
 
 /** Makes `fetch` and `WebSocket` of this process use the files. A gateway outlives its certificate, so it follows them. */
 async function applyTls({ output, ...credentials }: Credentials & { readonly output: Output }): Promise<void> {
-  if (!(credentials.tlsCa || credentials.tlsClientCert || credentials.tlsClientKey)) return;
-  const [{ checkTlsFiles }, undici] = await Promise.all([import('../../node/rpc/auth/tls.ts'), import('./undici.ts')]);
-  function apply(files: TlsFiles): void {
-    checkTlsFiles(files, TLS_OPTIONS);
-    undici.connectWith({ ...files, allowPartialTrustChain: true });
-  }
   const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
-  await watch(() => readTlsFiles(credentials), apply, { signal: new AbortController().signal, onFault });
+  const watching = { signal: new AbortController().signal, onFault };
+  followExtraAuthorities(watching);
+  const paths = tlsPathsOf(credentials);
+  if (!(paths.ca || paths.cert)) return;
+  const [{ watchTlsFiles }, undici] = await Promise.all([import('../../node/rpc/auth/tls.ts'), import('./undici.ts')]);
+  const apply = (files: TlsFiles): void => undici.connectWith({ ...files, allowPartialTrustChain: true });
+  await watchTlsFiles(paths, TLS_OPTIONS, apply, watching);
 }

@@ -10,7 +10,7 @@ import { readNamedFile } from '../../node/rpc/auth/files.ts';
 import type { Scope } from '../../node/rpc/auth/scopes.ts';
 import { contextOf } from '../context.ts';
 import { configOf, ownRpcUrl } from '../network/directory.ts';
-import { type Credentials, readTlsFiles } from './credentials.ts';
+import { type Credentials, TLS_OPTIONS, tlsPathsOf } from './credentials.ts';
 
 /** Longer than a command takes. */
 const TOKEN_MS = 10 * 60_000;
@@ -59,6 +59,7 @@ async function ownToken(home: string, scope: Scope): Promise<string> {
 async function pinnedFetch(certificate: string, credentials: Credentials): Promise<typeof fetch> {
   const { fetchWith } = await import('./undici.ts');
   const ca = await readNamedFile('tls.certificate', certificate);
-  const files = await readTlsFiles(credentials);
+  const { readTlsFiles } = await import('../../node/rpc/auth/tls.ts');
+  const files = await readTlsFiles(tlsPathsOf(credentials), TLS_OPTIONS);
   return fetchWith({ ...files, ca, allowPartialTrustChain: true, checkServerIdentity: () => undefined });
 }

@@ -1,6 +1,8 @@
 /** Connects to PostgreSQL as `psql` would with the same URL, for the export and for the agent of atomic commit. */
+import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
-import { splitTlsSettings, tlsAttempts } from './tls.ts';
+import { followChanges } from '../../client/follow-changes.ts';
+import { checkRenewed, splitTlsSettings, tlsAttempts } from './tls.ts';
 
 export interface Pool {
   /** For people: it has no password. */
@@ -41,7 +43,8 @@ class ClosingClient extends pg.Client {
 
 /**
  * Opens no connection yet. Throws BAD_VALUE for wrong options of TLS, and what the driver finds wrong with the URL.
- * `onError` gets the errors of idle connections.
+ * `onError` gets the errors of idle connections, and of changed files of TLS. From its first connection until its end,
+ * the pool follows those files.
  */
 export function createPool(url: string, config: pg.PoolConfig, onError: (error: Error) => void): Pool {
   const [connectionString, settings] = splitTlsSettings(url);
@@ -49,11 +52,27 @@ export function createPool(url: string, config: pg.PoolConfig, onError: (error: 
   // Part of a password, which messages would show.
   if (database.includes('@')) throw new TypeError('a / in a password must be written %2F');
   // A pool of the driver has only one way to connect.
-  const pools = tlsAttempts(settings, host).map(ssl =>
-    new pg.Pool({ ...config, connectionString, ssl, Client: ClosingClient }).on('error', onError),
+  const attempts = tlsAttempts(settings, host);
+  // The driver hides the key in the object that it gets.
+  const pools = attempts.map(ssl =>
+    new pg.Pool({ ...config, connectionString, ssl: ssl && { ...ssl }, Client: ClosingClient }).on('error', onError),
   );
+  const ended = new AbortController();
+  let isFollowing = !attempts.some(Boolean);
+
+  function renew(renewed: typeof attempts): void {
+    for (const [i, ssl] of renewed.entries()) {
+      if (ssl === false) continue;
+      const { options } = pools[i]!;
+      checkRenewed(options.ssl as ConnectionOptions, ssl);
+      options.ssl = { ...ssl };
+    }
+  }
 
   async function connect(): Promise<pg.PoolClient> {
+    const watching = { signal: ended.signal, onFault: onError };
+    if (!isFollowing) followChanges(attempts, () => tlsAttempts(settings, host), renew, watching);
+    isFollowing = true;
     const [first, second] = pools;
     if (second !== undefined && second.idleCount > 0) return second.connect();
     return first!.connect().catch(error => {
@@ -86,6 +105,9 @@ export function createPool(url: string, config: pg.PoolConfig, onError: (error: 
         client.release(hasFailed);
       }
     },
-    end: async () => void (await Promise.all(pools.map(pool => pool.end()))),
+    async end() {
+      ended.abort();
+      await Promise.all(pools.map(pool => pool.end()));
+    },
   };
 }

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { type ConnectionOptions, checkServerIdentity, type PeerCertificate } from 'node:tls';
+import { type ConnectionOptions, checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
 import { FaultError } from '../../ledger/types/errors.ts';
 
 /** Each option, with the variable that gives its default. */
@@ -60,10 +60,22 @@ export function tlsAttempts(settings: TlsSettings, host: string): readonly (Conn
   return isUnixSocket ? [false] : attempts.map(hasTls => hasTls && tlsOptions(sslmode, settings));
 }
 
+/** Throws unless `renewed` can take the place of `former`. Without its root certificate, a server is not verified. */
+export function checkRenewed(former: ConnectionOptions, renewed: ConnectionOptions): void {
+  const hint = 'the former files stay in use: restore or complete them, or start this program again';
+  if ((['ca', 'crl', 'cert'] as const).some(file => former[file] && !renewed[file]))
+    throw badSetting('the file of sslrootcert, sslcrl or sslcert is gone, or empty', hint);
+  try {
+    createSecureContext(renewed);
+  } catch (error) {
+    throw badSetting(`the files of TLS for PostgreSQL cannot be used: ${(error as Error).message}`, hint);
+  }
+}
+
 /** Reads the file of an option, or its default; undefined if it does not exist. */
-function readIfAny(given: string | undefined, defaultName: string): Buffer | undefined {
+function readIfAny(given: string | undefined, defaultName: string): string | undefined {
   const path = given || join(homedir(), '.postgresql', defaultName);
-  return existsSync(path) ? readFileSync(path) : undefined;
+  return existsSync(path) ? readFileSync(path, 'utf8') : undefined;
 }
 
 function tlsOptions(mode: string, settings: TlsSettings): ConnectionOptions {
@@ -76,6 +88,7 @@ function tlsOptions(mode: string, settings: TlsSettings): ConnectionOptions {
       `sslmode=${mode} needs a root certificate, and there is no file ${sslrootcert || '~/.postgresql/root.crt'}`,
       'give that of the authority which has signed the certificate of the server, as sslrootcert in the URL',
     );
+  if (ca === '') throw badSetting('the root certificate of PostgreSQL is an empty file', 'correct sslrootcert');
   const cert = readIfAny(sslcert, 'postgresql.crt');
   return {
     ca,

@@ -2,11 +2,12 @@
  * Sends one request to the vault. It does not use `fetch`, whose global settings, such as a proxy or the certificates
  * for nodes, are not meant for the vault's token.
  */
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { followChanges, type Watching } from '../follow-changes.ts';
 import { createDeadline } from '../rpc/timer.ts';
 import { objectOf, tryParseJson } from '../rpc/untrusted-json.ts';
-import type { VaultSettings } from './settings.ts';
+import { checkTls, type VaultSettings, type VaultTls } from './settings.ts';
 
 /** Less than the five seconds after which a node gives up on its signer, so that it learns the reason. */
 const ANSWER_MS_MAX = 4_000;
@@ -33,10 +34,21 @@ export interface Reply {
 /** Follows no redirect. Rejects with VAULT_UNREACHABLE, VAULT_TLS, or the reason of the signal. */
 export type Send = (call: Call, token: string) => Promise<Reply>;
 
-export function connectVault({ address, namespace, tls }: VaultSettings): Send {
+export function connectVault({ address, namespace, tls }: VaultSettings, watching: Watching): Send {
   // An `import` would load both modules whenever a command starts.
   const protocol = process.getBuiltinModule(address.protocol === 'https:' ? 'node:https' : 'node:http');
-  const agent = new protocol.Agent({ ...tls, keepAlive: true, rejectUnauthorized: true, allowPartialTrustChain: true });
+  const agentWith = (files: VaultTls): Agent =>
+    new protocol.Agent({ ...files, keepAlive: true, rejectUnauthorized: true, allowPartialTrustChain: true });
+  const loaded = tls();
+  let agent = agentWith(loaded);
+  function replaceAgent(files: VaultTls): void {
+    checkTls(files);
+    // Requests that are under way end on the former connections, which are then not kept.
+    agent.maxFreeSockets = 0;
+    for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
+    agent = agentWith(files);
+  }
+  if (Object.keys(loaded).length > 0) followChanges(loaded, tls, replaceAgent, watching);
   const base = `${address.href.replace(/\/+$/, '')}/v1/`;
   // Common firewalls refuse a request without a user agent.
   const fixed = {

@@ -2,6 +2,7 @@
  * Where the vault is, and how to be admitted. That comes from the environment alone: a key file that named an address
  * could direct the token of whoever opens it to any server.
  */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -11,10 +12,17 @@ import { decodeText } from '../text/decode-text.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+export interface VaultTls {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+}
+
 export interface VaultSettings {
   readonly address: URL;
   readonly namespace: string | undefined;
-  readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+  /** Reads the files. Throws VAULT_SETTINGS. */
+  tls(): VaultTls;
   /** Whether another program, such as an agent, is expected to replace the token. */
   readonly hasTokenFile: boolean;
   /** Returns the present token. Throws VAULT_TOKEN_MISSING. */
@@ -40,10 +48,11 @@ export function readVaultSettings(environment: Environment): VaultSettings {
     throw badSettings('VAULT_NAMESPACE has spaces or letters outside ASCII', 'set it to a path such as bank/ledger');
   const tokenFile = variable(environment, 'TOKEN_FILE');
   const token = variable(environment, 'TOKEN');
+  const variables = { ...environment };
   return {
     address: readAddress(variable(environment, 'ADDR')),
     namespace,
-    tls: readTls(environment),
+    tls: () => readTls(variables),
     hasTokenFile: tokenFile !== undefined,
     token:
       tokenFile === undefined && token !== undefined
@@ -70,12 +79,24 @@ function readAddress(text: string | undefined): URL {
   return address;
 }
 
-function readTls(environment: Environment): VaultSettings['tls'] {
+function readTls(environment: Environment): VaultTls {
   const ca = readPem(environment, 'CACERT');
   const cert = readPem(environment, 'CLIENT_CERT');
   const key = readPem(environment, 'CLIENT_KEY');
   if (!cert !== !key) throw badSettings('only one of VAULT_CLIENT_CERT and VAULT_CLIENT_KEY is set', 'set both');
   return { ...(ca && { ca }), ...(cert && key && { cert, key }) };
+}
+
+/** Throws VAULT_SETTINGS unless the files are complete and belong together, as they do not in the middle of a renewal. */
+export function checkTls(files: VaultTls): void {
+  try {
+    if (files.ca !== undefined) new X509Certificate(files.ca);
+    if (files.cert !== undefined && !new X509Certificate(files.cert).checkPrivateKey(createPrivateKey(files.key!)))
+      throw new Error('the key belongs to another certificate');
+  } catch (error) {
+    const message = `VAULT_CACERT, VAULT_CLIENT_CERT or VAULT_CLIENT_KEY cannot be used: ${(error as Error).message}`;
+    throw badSettings(message, 'give certificates in PEM, and the key of the client certificate without a passphrase');
+  }
 }
 
 function readPem(environment: Environment, name: string): string | undefined {

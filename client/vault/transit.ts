@@ -14,7 +14,7 @@ import {
   vaultKeyText,
 } from '../wallet/vault-reference.ts';
 import type { Reply } from './http.ts';
-import { isVersionRefused, type Vault } from './vault.ts';
+import { isVersionRefused, LAG_MS, type Vault } from './vault.ts';
 
 type Description = Readonly<Record<string, unknown>>;
 
@@ -33,7 +33,10 @@ export class VaultKey implements ExternalKey {
   async sign(message: Bytes, waiting?: Waiting): Promise<Bytes> {
     const { path, version } = this.reference;
     const body = { input: toBase64(message), key_version: version };
-    const reply = await this.vault.request({ path: endpoint(path, 'sign'), body }, waiting);
+    const reply = await this.vault.request({ path: endpoint(path, 'sign'), body }, waiting, {
+      ms: LAG_MS,
+      isShownBy: isMissing,
+    });
     if (isVersionRefused(reply)) throw versionUnusable(this.reference);
     if (isMissing(reply)) throw keyMissing(path);
     const text = dataOf(reply).signature;
@@ -50,7 +53,7 @@ export class VaultKey implements ExternalKey {
    */
   async check(waiting?: Waiting): Promise<void> {
     const { path } = this.reference;
-    const description = await describe(this.vault, path, waiting);
+    const description = await describe(this.vault, path, waiting, LAG_MS);
     if (description === null) throw keyMissing(path);
     if (publicKeyIn(description, this.reference) !== this.publicKey) throw keyChanged(this.reference);
     if (isExportable(description)) this.vault.warn(exportable(path, 'replace the key, as docs/vault.md says'));
@@ -63,9 +66,12 @@ export class VaultKey implements ExternalKey {
  * the faults of the vault.
  */
 export async function findVaultKey(vault: Vault, name: string, waiting?: Waiting): Promise<VaultKey | null> {
-  const { path, version } = checkedName(name);
-  const description = await describe(vault, path, waiting);
-  if (description === null) return null;
+  const checked = checkedName(name);
+  const description = await describe(vault, checked.path, waiting, LAG_MS);
+  return description && keyOf(vault, checked, description);
+}
+
+function keyOf(vault: Vault, { path, version }: VaultKeyName, description: Description): VaultKey {
   const wanted = { path, version: version ?? 1 };
   if (isExportable(description))
     throw new FaultError(exportable(path, 'use a key without exportable and allow_plaintext_backup'));
@@ -85,12 +91,15 @@ export async function findVaultKey(vault: Vault, name: string, waiting?: Waiting
  */
 export async function createVaultKey(vault: Vault, name: string, waiting?: Waiting): Promise<VaultKey> {
   const { path, version = 1 } = checkedName(name);
-  if ((await describe(vault, path, waiting)) !== null) throw keyExists(path);
+  if ((await describe(vault, path, waiting, 0)) !== null) throw keyExists(path);
   if (version !== 1) throw keyMissing(path);
   const reply = await vault.request({ path: endpoint(path, 'keys'), body: { type: 'ed25519' } }, waiting);
   if (isMissing(reply)) throw keyMissing(path);
   dataOf(reply);
-  return (await findVaultKey(vault, path, waiting)) ?? Promise.reject(keyMissing(path));
+  // A standby forwards the write, and has the key itself only later.
+  const description = await describe(vault, path, waiting, Number.POSITIVE_INFINITY);
+  if (description === null) throw keyMissing(path);
+  return keyOf(vault, { path }, description);
 }
 
 function checkedName(text: string): VaultKeyName {
@@ -106,8 +115,14 @@ function checkedName(text: string): VaultKeyName {
 
 const endpoint = (path: string, action: 'keys' | 'sign'): string => path.replace(/[^/]+$/, `${action}/$&`);
 
-async function describe(vault: Vault, path: string, waiting: Waiting | undefined): Promise<Description | null> {
-  const reply = await vault.request({ path: endpoint(path, 'keys') }, waiting);
+/** For `lagMs`, it does not believe that the key is missing. */
+async function describe(
+  vault: Vault,
+  path: string,
+  waiting: Waiting | undefined,
+  lagMs: number,
+): Promise<Description | null> {
+  const reply = await vault.request({ path: endpoint(path, 'keys') }, waiting, { ms: lagMs, isShownBy: isMissing });
   return isMissing(reply) ? null : dataOf(reply);
 }
 

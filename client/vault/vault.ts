@@ -9,6 +9,10 @@ import { type Environment, readVaultSettings, type VaultSettings } from './setti
 const TIMEOUT_MS = 60_000;
 const PAUSE_MS_FIRST = 100;
 const PAUSE_MS_MAX = 1_000;
+/** A standby of OpenBao answers from its own copy. So it may lack a key, a token or a policy that is this new. */
+export const LAG_MS = 2_000;
+/** Faults that such a standby causes, or a certificate whose file has only just been replaced. */
+const FAULTS_OF_LAG: readonly string[] = ['VAULT_DENIED', 'VAULT_TOKEN_INVALID', 'VAULT_TLS'];
 
 export interface VaultOptions {
   /** Has `VAULT_ADDR` and the other variables of docs/vault.md; `process.env` by default. */
@@ -19,11 +23,18 @@ export interface VaultOptions {
   readonly onWarning?: (fault: Fault) => void;
 }
 
+/** Replies that may come from a standby that is behind, and for how long to ask again. */
+interface Lag {
+  readonly ms: number;
+  isShownBy(reply: Reply): boolean;
+}
+
 export class Vault {
   readonly #options: VaultOptions;
   readonly #settings: VaultSettings;
   readonly #send: Send;
   readonly #renewal: TokenRenewal;
+  readonly #closed = new AbortController();
   /** Many requests may wait at once for the same reason. */
   #reportedWait: string | null = null;
 
@@ -31,7 +42,10 @@ export class Vault {
   constructor(options: VaultOptions = {}) {
     this.#options = options;
     this.#settings = readVaultSettings(options.environment ?? process.env);
-    this.#send = connectVault(this.#settings);
+    this.#send = connectVault(this.#settings, {
+      signal: this.#closed.signal,
+      onFault: error => this.warn((error as FaultError).toJSON()),
+    });
     const { token } = this.#settings;
     this.#renewal = new TokenRenewal({ send: this.#send, token, onEnding: fault => this.warn(fault) });
   }
@@ -44,34 +58,49 @@ export class Vault {
    * Returns the reply to a request that may be repeated. While the vault {@link mayRecover}, it waits, for a minute by
    * default. Then, and for a fault that concerns any request, it rejects with a {@link FaultError}.
    */
-  async request(call: Omit<Call, 'signal'>, { timeoutMs = TIMEOUT_MS, signal }: Waiting = {}): Promise<Reply> {
-    const deadline = performance.now() + timeoutMs;
+  async request(
+    call: Omit<Call, 'signal'>,
+    { timeoutMs = TIMEOUT_MS, signal }: Waiting = {},
+    lag?: Lag,
+  ): Promise<Reply> {
+    const began = performance.now();
+    const leftOf = (ms: number): number => began + Math.min(ms, timeoutMs) - performance.now();
     for (let pauses = 0; ; pauses++) {
+      let leftMs: number;
       try {
-        return await this.#attempt({ ...call, signal });
+        const reply = await this.#attempt({ ...call, signal });
+        leftMs = lag?.isShownBy(reply) ? leftOf(lag.ms) : 0;
+        if (leftMs <= 0) return reply;
       } catch (error) {
-        const leftMs = deadline - performance.now();
-        if (signal?.aborted || !(error instanceof FaultError && this.mayRecover(error)) || leftMs <= 0) throw error;
-        if (this.#reportedWait !== error.message) this.#options.onWait?.(error.toJSON());
-        this.#reportedWait = error.message;
-        await pause(Math.min(backoffMs(pauses, PAUSE_MS_FIRST, PAUSE_MS_MAX), leftMs), signal);
+        if (signal?.aborted || !(error instanceof FaultError)) throw error;
+        const mayRecover = this.mayRecover(error);
+        leftMs = leftOf(mayRecover ? timeoutMs : FAULTS_OF_LAG.includes(error.code) ? LAG_MS : 0);
+        if (leftMs <= 0) throw error;
+        if (mayRecover) this.#reportWait(error);
       }
+      await pause(Math.min(backoffMs(pauses, PAUSE_MS_FIRST, PAUSE_MS_MAX), leftMs), signal);
     }
+  }
+
+  #reportWait(error: FaultError): void {
+    if (this.#reportedWait !== error.message) this.#options.onWait?.(error.toJSON());
+    this.#reportedWait = error.message;
   }
 
   /** Whether a fault can pass while this process runs. An agent gets its token only after the vault is unsealed. */
   mayRecover({ code }: Fault): boolean {
     if (code === 'VAULT_TOKEN_MISSING' || code === 'VAULT_TOKEN_INVALID') return this.#settings.hasTokenFile;
-    return code === 'VAULT_UNREACHABLE' || code === 'VAULT_SEALED' || code === 'VAULT_UNAVAILABLE';
+    return ['VAULT_UNREACHABLE', 'VAULT_SEALED', 'VAULT_UNAVAILABLE'].includes(code);
   }
 
   warn(fault: Fault): void {
     this.#options.onWarning?.(fault);
   }
 
-  /** Ends the renewal of the token. A process can end without it. */
+  /** Ends the renewal of the token, and stops following the files. A process can end without it. */
   close(): void {
     this.#renewal.stop();
+    this.#closed.abort();
   }
 
   async #attempt(call: Call): Promise<Reply> {
@@ -110,11 +139,18 @@ export const isVersionRefused = ({ reason }: Reply): boolean => reason.includes(
 /** Returns the fault of a reply that says nothing about the request itself; null for any other. */
 function serverFault(address: string, reply: Reply): Fault | null {
   const { status, reason } = reply;
+  // A standby sends this while it cannot forward, as between the failure of the active server and the next election.
+  if (status === 307)
+    return {
+      code: 'VAULT_UNAVAILABLE',
+      message: `the vault at ${address} is a standby that does not reach the active server, and redirects the request`,
+      hint: 'if that lasts, repair the forwarding between the servers, or set VAULT_ADDR to the active one or its load balancer',
+    };
   if (status >= 300 && status < 400)
     return {
       code: 'VAULT_REDIRECT',
       message: `the vault at ${address} redirects the request, and the token is sent to no other address`,
-      hint: 'set VAULT_ADDR to the active server or its load balancer, or let standby servers forward requests',
+      hint: 'set VAULT_ADDR to the address that the vault or its proxy redirects to',
     };
   if (status === 503 && /\bsealed\b/.test(reason))
     return { code: 'VAULT_SEALED', message: `the vault at ${address} is sealed`, hint: 'have its operators unseal it' };

@@ -1,10 +1,12 @@
 /** Reads the options that say where the brokers are, and how to be admitted by them. */
+import type { ConnectionOptions } from 'node:tls';
 import { usageError } from '../../cli/fault.ts';
 import { isLoopbackName } from '../../client/rpc/node-url.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type Endpoint, endpointText, parseEndpoint } from '../../node/home/config.ts';
 import { readNamedFile } from '../../node/rpc/auth/files.ts';
-import { checkTlsFiles, type TlsFiles } from '../../node/rpc/auth/tls.ts';
+import { watchTlsFiles } from '../../node/rpc/auth/tls.ts';
+import type { Watching } from '../../node/rpc/auth/watch.ts';
 
 export interface AccessOptions {
   readonly brokers: string;
@@ -20,7 +22,8 @@ export interface AccessOptions {
 
 export interface Access {
   readonly brokers: readonly Endpoint[];
-  readonly tls: TlsFiles | null;
+  /** Changes with its files. The client library reads it for each connection, so it must get this very object. */
+  readonly tls: ConnectionOptions | null;
   readonly login: Login | null;
   readonly allowsPlaintext: boolean;
 }
@@ -34,13 +37,14 @@ interface Login {
 
 const PASSWORD_VARIABLE = 'QUORATE_KAFKA_PASSWORD';
 const TLS_OPTIONS = { ca: '--broker-ca', cert: '--broker-client-cert', key: '--broker-client-key' };
+const ONCE: Watching = { signal: AbortSignal.abort(), onFault() {} };
 
-export async function readAccess(options: AccessOptions): Promise<Access> {
+export async function readAccess(options: AccessOptions, watching: Watching = ONCE): Promise<Access> {
   const brokers = options.brokers.split(',').map(each => parseEndpoint(each.trim()));
   // The text is not shown, as it may be a URL with a password.
   if (!brokers.every(each => each !== null))
     throw usageError('--brokers is no list of HOST:PORT', 'write it like kafka1.example:9093,kafka2.example:9093');
-  const tls = await readTls(options);
+  const tls = await followTls(options, watching);
   const login = loginOf(options);
   await login?.password();
   const access = { brokers, tls, login, allowsPlaintext: options.plaintext ?? false };
@@ -60,20 +64,15 @@ export function exposureAt({ tls, login, allowsPlaintext }: Access, brokers: Ite
   });
 }
 
-async function readTls(options: AccessOptions): Promise<TlsFiles | null> {
+async function followTls(options: AccessOptions, watching: Watching): Promise<ConnectionOptions | null> {
   const { brokerTls, brokerCa: ca, brokerClientCert: cert, brokerClientKey: key, plaintext } = options;
   if (!brokerTls && (ca ?? cert ?? key) === undefined) return null;
   if (plaintext) throw usageError('--plaintext contradicts the options of TLS', 'leave out one of them');
   if ((cert === undefined) !== (key === undefined))
     throw usageError(`${TLS_OPTIONS.cert} and ${TLS_OPTIONS.key} go together`, 'give both');
-  const read = (option: string, path?: string) => (path === undefined ? undefined : readNamedFile(option, path));
-  const files = {
-    ca: await read(TLS_OPTIONS.ca, ca),
-    cert: await read(TLS_OPTIONS.cert, cert),
-    key: await read(TLS_OPTIONS.key, key),
-  };
-  checkTlsFiles(files, TLS_OPTIONS);
-  return files;
+  const tls: ConnectionOptions = { allowPartialTrustChain: true };
+  await watchTlsFiles({ ca, cert, key }, TLS_OPTIONS, files => Object.assign(tls, files), watching);
+  return tls;
 }
 
 function loginOf({ sasl, user, passwordFile }: AccessOptions): Login | null {

@@ -16,7 +16,7 @@ import { readiness } from '../../cli/network/readiness.ts';
 import { LAUNCHER } from '../../cli/package-paths.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
-import { findVaultKey, Vault } from '../../client/vault/index.ts';
+import { createVaultKey, findVaultKey, Vault } from '../../client/vault/index.ts';
 import { decryptKeys } from '../../client/wallet/key-file.ts';
 import type { Wallet } from '../../client/wallet/wallet.ts';
 import { parsePublicKey, publicKeyText } from '../../ledger/crypto/keys.ts';
@@ -459,6 +459,24 @@ it('a short-lived token is renewed, and a token file is followed when its token 
   writeFileSync(file, await create('-ttl=10s -explicit-max-ttl=12s'));
   expect(await signing).toHaveLength(64);
   await eventually('it warns', () => faults.some(({ message }) => message.includes('maximum lifetime')));
+});
+
+it('a standby of a cluster creates a key, and signs through the failure of the active server', async () => {
+  const active = await startVault([]);
+  await eventually('the first server is active', async () => /HA Mode +active/.test(await active.run('vault status')));
+  const [standby] = [await startVault([active]), await startVault([active])];
+  await eventually(
+    'all three vote',
+    async () => (await active.run('vault operator raft list-peers')).match(/true/g)?.length === 3,
+  );
+  await active.run('vault secrets enable transit');
+  const waits: Fault[] = [];
+  const client = new Vault({ environment: standby.environment, onWait: fault => waits.push(fault) });
+  onTestFinished(() => client.close());
+  const key = await createVaultKey(client, 'transit/alice');
+  await active.kill();
+  expect(await key.sign(utf8('during the election'))).toHaveLength(64);
+  expect(waits).toContainEqual(expect.objectContaining({ message: expect.stringContaining('redirects') }));
 });
 
 it('a token that only short commands use is renewed', async () => {

@@ -1,6 +1,7 @@
 /** A server that answers like the transit engine of Vault, for what a real one cannot be made to do. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createSecureServer, type ServerOptions } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
@@ -28,8 +29,8 @@ export const answer = (status: number, json: object) => (response: ServerRespons
 
 export const SEALED = answer(503, { errors: ['Vault is sealed'] });
 
-export async function startFakeVault(): Promise<FakeVault> {
-  const server = createServer(async (request, response) => {
+export async function startFakeVault(tls?: ServerOptions): Promise<FakeVault> {
+  async function serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const body = await text(request).catch(() => null);
     if (body === null) return;
     vault.requests.push(request);
@@ -42,11 +43,13 @@ export async function startFakeVault(): Promise<FakeVault> {
     vault.signed.push(input);
     if (vault.losesSignatures) return response.destroy();
     const signature = `vault:v1:${Buffer.from(sign(vault.key, input)).toString('base64')}`;
-    answer(200, { data: { signature } })(response);
-  });
+    return answer(200, { data: { signature } })(response);
+  }
+  const server = tls === undefined ? createServer(serve) : createSecureServer(tls, serve);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => server.close().closeAllConnections());
-  const environment = { VAULT_ADDR: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, VAULT_TOKEN: TOKEN };
+  const { port } = server.address() as AddressInfo;
+  const environment = { VAULT_ADDR: `http${tls ? 's' : ''}://127.0.0.1:${port}`, VAULT_TOKEN: TOKEN };
   const vault: FakeVault = { environment, requests: [], signed: [], key: KEY, losesSignatures: false, override: null };
   return vault;
 }

@@ -1,6 +1,7 @@
 /** The public keys of an OAuth 2 or OpenID Connect provider, from a file or from its JWKS URL. */
 import { createPublicKey, type webcrypto } from 'node:crypto';
 import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import {
   createLocalJWKSet,
   createRemoteJWKSet,
@@ -13,6 +14,7 @@ import {
   type JWTVerifyResult,
   jwtVerify,
 } from 'jose';
+import { followChanges } from '../../../client/follow-changes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { fault } from '../../errors.ts';
 import { invalidFile, readNamedFile } from './files.ts';
@@ -23,7 +25,9 @@ import { type Watching, watch } from './watch.ts';
 const FETCH_PAUSE_MS = 2_000;
 /** The longest pause that a provider can ask for. Its new keys do not count until then. */
 const FETCH_PAUSE_MS_MAX = 60_000;
-/** How long a key that the provider has withdrawn may still count. */
+/** A provider tells nobody that it has withdrawn a key. */
+const REFRESH_MS = 10_000;
+/** How long the keys count while the provider is down. */
 const FETCHED_KEYS_KEPT_MS = 5 * 60_000;
 
 /** Rejects with an error of the library, or with AUTH_UNAVAILABLE. */
@@ -31,14 +35,14 @@ export type Verify = (token: string, options: JWTVerifyOptions) => Promise<JWTVe
 
 export const isUrl = (source: string): boolean => /^https?:\/\//i.test(source);
 
-/** `changed` is called when the keys of a file have been replaced. */
+/** `changed` is called when the keys have been replaced. */
 export async function openProviderKeys(
   home: string,
   source: string,
   changed: () => void,
   watching: Watching,
 ): Promise<Verify> {
-  if (isUrl(source)) return remoteKeys(new URL(source), watching);
+  if (isUrl(source)) return remoteKeys(new URL(source), changed, watching);
   let keys: JWTVerifyGetKey;
   function apply(text: string): void {
     keys = parseKeys(text);
@@ -98,7 +102,7 @@ const isOfToken = (error: unknown): boolean =>
     type => error instanceof type,
   );
 
-function remoteKeys(url: URL, { onFault }: Watching): Verify {
+function remoteKeys(url: URL, changed: () => void, { signal, onFault }: Watching): Verify {
   // The library pauses only after a fetch that has succeeded.
   let pausedUntil = 0;
   function pause(ms: number): void {
@@ -133,6 +137,19 @@ function remoteKeys(url: URL, { onFault }: Watching): Verify {
     cacheMaxAge: FETCHED_KEYS_KEPT_MS,
     [customFetch]: fetchUnlessPaused,
   });
+  // A fetch of `set` would begin its pause, in which tokens of a new key are refused.
+  const probe = createRemoteJWKSet(url, { [customFetch]: fetchUnlessPaused });
+  async function refresh(): Promise<unknown> {
+    try {
+      if (set.jwks() === undefined) return undefined;
+      await probe.reload();
+      if (!isDeepStrictEqual(probe.jwks(), set.jwks())) await set.reload();
+    } catch {
+      // That is reported once a token needs the keys.
+    }
+    return set.jwks();
+  }
+  followChanges(undefined, refresh, changed, { signal, onFault }, REFRESH_MS);
   const keys: JWTVerifyGetKey = (header, token) => set(header, token).catch(rethrow);
   return async (token, options) => {
     try {

@@ -18,7 +18,7 @@ export type Secure = (socket: Socket) => void;
 /** `protocols` are offered by ALPN. */
 export type Tls = (serve: (socket: TLSSocket) => void, protocols?: string[]) => Secure;
 
-/** The texts of PEM files. */
+/** The texts of PEM files, or their paths. */
 export interface TlsFiles {
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -31,7 +31,7 @@ const isCertificate = (pem: string): boolean => pem.startsWith('-----BEGIN CERTI
 type TlsNames = Readonly<Record<keyof TlsFiles, string>>;
 
 /** Throws AUTH_FILE_INVALID unless OpenSSL can use the files. */
-export function checkTlsFiles({ cert, key, ca }: TlsFiles, names: TlsNames): void {
+function checkTlsFiles({ cert, key, ca }: TlsFiles, names: TlsNames): void {
   // OpenSSL takes any text for a list of authorities.
   for (const [name, text] of [[names.cert, cert] as const, [names.ca, ca] as const])
     try {
@@ -52,6 +52,26 @@ export function checkTlsFiles({ cert, key, ca }: TlsFiles, names: TlsNames): voi
     const hint = `give the private key of ${names.cert} as a PEM file without a passphrase`;
     throw invalidFile(names.key, `the key cannot be used: ${(error as Error).message}`, hint);
   }
+}
+
+/** Throws AUTH_FILE_UNREADABLE. */
+export async function readTlsFiles(paths: TlsFiles, names: TlsNames): Promise<TlsFiles> {
+  const read = (file: keyof TlsFiles) => (paths[file] ? readNamedFile(names[file], paths[file]) : undefined);
+  return { cert: await read('cert'), key: await read('key'), ca: await read('ca') };
+}
+
+/** Passes usable files to `apply`, now and after each change. Throws AUTH_FILE_UNREADABLE and AUTH_FILE_INVALID. */
+export function watchTlsFiles(
+  paths: TlsFiles,
+  names: TlsNames,
+  apply: (files: TlsFiles) => void,
+  watching: Watching,
+): Promise<void> {
+  function applyChecked(files: TlsFiles): void {
+    checkTlsFiles(files, names);
+    apply(files);
+  }
+  return watch(() => readTlsFiles(paths, names), applyChecked, watching);
 }
 
 const SETTINGS = { cert: 'tls.certificate', key: 'tls.key', ca: 'tls.clientAuthorities' };
@@ -102,18 +122,14 @@ export async function openTls(
   names: TlsNames = SETTINGS,
 ): Promise<Tls | null> {
   if (certificate === null || key === null) return null;
-  const read = async (): Promise<TlsFiles> => ({
-    cert: await readNamedFile(names.cert, resolve(home, certificate)),
-    key: await readNamedFile(names.key, resolve(home, key)),
-    ca: clientAuthorities === null ? undefined : await readNamedFile(names.ca, resolve(home, clientAuthorities)),
-  });
+  const ca = clientAuthorities === null ? undefined : resolve(home, clientAuthorities);
+  const paths = { cert: resolve(home, certificate), key: resolve(home, key), ca };
   const servers: Server[] = [];
   const sockets = new Set<TLSSocket>();
   let authorities: string[] = [];
   let context: SecureContextOptions;
 
   function apply(files: TlsFiles): void {
-    checkTlsFiles(files, names);
     const former = authorities;
     authorities = pemBlocks(files.ca ?? '').map(asTrustAnchor);
     context = { ...files, ca: files.ca && authorities, minVersion: 'TLSv1.2' } as SecureContextOptions;
@@ -121,7 +137,7 @@ export async function openTls(
     // The clients of an authority that was removed would otherwise stay for as long as they like.
     if (former.some(authority => !authorities.includes(authority))) for (const socket of sockets) socket.destroy();
   }
-  await watch(read, apply, watching);
+  await watchTlsFiles(paths, names, apply, watching);
 
   return (serve, protocols = ['http/1.1']) => {
     // It never listens.

@@ -1,16 +1,18 @@
 /** The client of a vault against servers that misbehave. test/e2e/vault.long.test.ts has a real one. */
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { TLSSocket } from 'node:tls';
 import { inspect } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { findVaultKey, openVaultKeyFile, Vault, vaultKeyFile, vaultWallet } from '../../../client/vault/index.ts';
 import type { Environment } from '../../../client/vault/settings.ts';
-import { VaultKey } from '../../../client/vault/transit.ts';
+import { createVaultKey, VaultKey } from '../../../client/vault/transit.ts';
 import { decryptKeys } from '../../../client/wallet/key-file.ts';
 import { signMessage, verifyMessage } from '../../../client/wallet/message.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, unwrap } from '../../../ledger/types/errors.ts';
-import { answer, REFERENCE, SEALED, startFakeVault, TOKEN } from '../../support/fake-vault.ts';
+import { createCertificate } from '../../support/certificates.ts';
+import { answer, type FakeVault, REFERENCE, SEALED, startFakeVault, TOKEN } from '../../support/fake-vault.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 
@@ -52,12 +54,63 @@ it.each([
   expect(() => new Vault({ environment })).toThrow(expect.objectContaining(fault));
 });
 
-it('follows no redirect', async () => {
+it('follows no redirect, but waits out that of a standby during an election', async () => {
   const [server, other] = [await startFakeVault(), await startFakeVault()];
   const location = `${other.environment.VAULT_ADDR}/v1/transit/sign/key`;
+  const waits: Fault[] = [];
+  const key = keyIn(server.environment, waits);
+  server.override = response => void response.writeHead(301, { location }).end();
+  await expect(key.sign(MESSAGE)).rejects.toMatchObject({ code: 'VAULT_REDIRECT' });
   server.override = response => void response.writeHead(307, { location }).end();
-  await expect(keyIn(server.environment).sign(MESSAGE)).rejects.toMatchObject({ code: 'VAULT_REDIRECT' });
+  const signing = key.sign(MESSAGE);
+  await waitUntil(() => waits.length > 0);
+  server.override = null;
+  expect(await signing).toHaveLength(64);
   expect(other.requests).toEqual([]);
+});
+
+/** Gives these answers to the next requests, except to those about the token. */
+function answerInTurn(server: FakeVault, ...answers: ReturnType<typeof answer>[]): void {
+  server.override = response => {
+    if (response.req.url!.includes('/auth/')) return answer(200, {})(response);
+    answers.shift()!(response);
+    if (answers.length === 0) server.override = null;
+  };
+}
+
+it('asks again while a standby lacks a new key or policy', async () => {
+  const server = await startFakeVault();
+  const key = keyIn(server.environment);
+  const missing = answer(404, { errors: [] });
+  answerInTurn(server, missing, answer(204, {}), missing, missing);
+  expect((await createVaultKey(key.vault, 'transit/key')).reference).toEqual(REFERENCE);
+  answerInTurn(server, missing);
+  expect(await findVaultKey(key.vault, 'transit/key')).not.toBeNull();
+  for (const lagging of [answer(400, { errors: ['signing key not found'] }), answer(403, {})]) {
+    answerInTurn(server, lagging);
+    expect(await key.sign(MESSAGE)).toHaveLength(64);
+  }
+});
+
+it('follows the files of its certificate, and keeps the former while they do not fit', async () => {
+  const directory = temporaryDirectory();
+  const authority = createCertificate(directory, 'authority');
+  const [own, first, second] = ['vault', 'first', 'second'].map(name => createCertificate(directory, name, authority));
+  const tls = { cert: readFileSync(own!.cert), key: readFileSync(own!.key), ca: readFileSync(authority.cert) };
+  const { environment, requests } = await startFakeVault({ ...tls, requestCert: true });
+  const files = { VAULT_CACERT: authority.cert, VAULT_CLIENT_CERT: first!.cert, VAULT_CLIENT_KEY: first!.key };
+  const warnings: Fault[] = [];
+  const vault = new Vault({ environment: { ...environment, ...files }, onWarning: fault => warnings.push(fault) });
+  onTestFinished(() => vault.close());
+  async function caller(): Promise<unknown> {
+    await new VaultKey(vault, REFERENCE).sign(MESSAGE);
+    return (requests.at(-1)!.socket as TLSSocket).getPeerCertificate().subject.CN;
+  }
+  copyFileSync(second!.cert, first!.cert);
+  await waitUntil(() => warnings.length > 0);
+  expect(await caller()).toBe('first');
+  copyFileSync(second!.key, first!.key);
+  await waitUntil(async () => (await caller()) === 'second');
 });
 
 it('returns no signature of another key, and nothing malformed', async () => {

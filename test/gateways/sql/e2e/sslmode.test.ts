@@ -1,12 +1,13 @@
 import { execFile } from 'node:child_process';
-import { chmodSync, chownSync, copyFileSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, copyFileSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPool } from '../../../../cli/postgres/pool.ts';
 import { createCertificate } from '../../../support/certificates.ts';
 import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
+import { waitUntil } from '../../../support/wait-until.ts';
 
 const HOW = "SELECT CASE WHEN ssl THEN 'tls' ELSE 'clear' END AS how FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
 const MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
@@ -91,6 +92,20 @@ describe.skipIf(!hasPostgres)(postgresTitle('TLS to PostgreSQL, beside psql'), (
       'tls',
       'refused',
     ]);
+  });
+
+  test('a pool follows its files, but not to a server that is no longer verified', async () => {
+    copyFileSync(file('stranger.pem'), file('followed.pem'));
+    const errors: Error[] = [];
+    const pool = createPool(urlOf('tls', `sslmode=require${trusting('followed')}`), {}, error => errors.push(error));
+    onTestFinished(pool.end);
+    const connects = (): Promise<boolean> => pool.query(HOW).then(Boolean, () => false);
+    expect(await connects()).toBe(false);
+    rmSync(file('followed.pem'));
+    await waitUntil(() => errors.length > 0);
+    expect(await connects()).toBe(false);
+    copyFileSync(file('authority.pem'), file('followed.pem'));
+    await waitUntil(connects);
   });
 
   test('the environment and the home directory give the defaults', async () => {

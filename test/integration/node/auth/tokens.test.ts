@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { exportSPKI, SignJWT, UnsecuredJWT } from 'jose';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { parseConfig } from '../../../../node/home/config.ts';
@@ -17,9 +17,16 @@ import { bearer, callWith, guardedServer, ISSUER, signingKey, startProvider } fr
 
 const inSeconds = (seconds: number) => Math.floor(Date.now() / 1_000) + seconds;
 
+/** The server fetches the keys in the background only when the test calls `refresh`, so that fetches can be counted. */
 async function setUp() {
   const { provider, sign, auth } = await startProvider();
-  return { provider, sign, ...(await guardedServer({ auth })) };
+  const timers = vi.spyOn(globalThis, 'setTimeout');
+  const server = await guardedServer({ auth });
+  const at = timers.mock.calls.findLastIndex(([run, ms]) => run.name === 'poll' && ms === 10_000);
+  const [refresh] = timers.mock.calls[at]!;
+  clearTimeout(timers.mock.results[at]!.value);
+  timers.mockRestore();
+  return { provider, sign, refresh, ...server };
 }
 
 async function badTokens(sign: (claims?: object) => Promise<string>): Promise<[string | null, string][]> {
@@ -174,6 +181,15 @@ describe('the keys of a provider', () => {
     await eventually('the new key counts', async () => (await callWith(url, token)) === '200 ok');
     expect(provider.fetches).toBe(2);
     expect(await callWith(url, await sign({ jti: 'd' }))).toBe('401 AUTH_TOKEN_INVALID');
+  });
+
+  test('stop counting once they are withdrawn, also for a token that was verified before', async () => {
+    const { url, sign, provider, refresh } = await setUp();
+    const token = await sign();
+    expect(await callWith(url, token)).toBe('200 ok');
+    provider.keys = [(await signingKey('second')).jwk];
+    await refresh();
+    expect(await callWith(url, token)).toBe('401 AUTH_TOKEN_INVALID');
   });
 
   test('that cannot be fetched admit nobody, until they can', async () => {
