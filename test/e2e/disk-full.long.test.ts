@@ -4,13 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { logPath, runningPid } from '../../cli/network/process.ts';
+import { readiness } from '../../cli/network/readiness.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
+import { unwrap } from '../../ledger/types/errors.ts';
+import { startCollection } from '../modules/collections/e2e/network.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';
 import { makePayment } from './load.ts';
 import {
   createTestNetwork,
   expectSameChain,
+  isHealthy,
   start,
   startAll,
   stopAll,
@@ -103,3 +107,26 @@ it.runIf(isMountable)(
   },
   300_000,
 );
+
+it.runIf(isMountable)('a node whose collections have no space is not ready, until there is some', async context => {
+  const network = await startCollection(context, 2);
+  const node = network.nodes[0]!;
+  const database = join(node.home, 'data', 'module-collections');
+  await stopAll(network);
+  rmSync(database, { recursive: true, force: true });
+  expect(mount(database)).toBe(true);
+  context.onTestFinished(() => void unmount(database));
+  await startAll(network);
+  const client = network.clientOf(0);
+  unwrap(await client.put('before', '1'));
+
+  const filler = join(database, 'filler');
+  fill(filler);
+  await eventually('it names the disk', async () => (await readiness(node.url))?.codes.join() === 'DISK_FULL');
+  expect(await client.put('large', new Uint8Array(50_000))).toMatchObject({ error: { code: 'DISK_FULL' } });
+  unwrap(await client.get('before'));
+
+  rmSync(filler);
+  await eventually('it is ready without a write', () => isHealthy(node.url, 'ready'));
+  unwrap(await client.put('large', new Uint8Array(50_000)));
+});

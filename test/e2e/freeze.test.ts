@@ -17,6 +17,7 @@ test.for([
     { engine: 'raft', validators: 3 },
     { engine: 'pbft', validators: 4 },
     { engine: 'paxos', validators: 3 },
+    { engine: 'pow', validators: 2 },
   ),
 ])('under $engine, nodes that were frozen together answer from no old state', async (plan, context) => {
   const network = await startTestNetwork(context, { ...plan, senders: 2, observers: [plan.validators] });
