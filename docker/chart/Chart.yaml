@@ -4,5 +4,5 @@ description: The validator, signer, observers and gateways of one organisation i
 type: application
 version: 0.4.0
 appVersion: "0.4.0"
-# For sidecar containers, and for volumes that only one pod can mount.
-kubeVersion: ">=1.29.0-0"
+# Earlier kubelets ignore fsGroup for volumes that only one pod can mount, so that a node could not write its keys.
+kubeVersion: ">=1.32.0-0"

@@ -12,6 +12,9 @@ image:
 # in its config.toml.
 peers: []
 
+# Only for a genesis that does not fit into the ConfigMap RELEASE-genesis: its id. No pod needs the ConfigMap then.
+genesisId: ""
+
 api:
   # closed: the API and the metrics listen only inside each pod.
   # tls:    callers need a token, over TLS with the certificate in tlsSecret.
@@ -41,6 +44,7 @@ validator:
   # The host and port at which other organisations reach the Service below, such as north.example:7400.
   announce: ""
   service:
+    # With NodePort, set nodePort too, unless `announce` has that port. It is open only on the machine that runs the pod.
     type: LoadBalancer
     annotations: {}
   # Keeps the validator's key in a container and a volume of its own. For every engine but pow.
@@ -70,7 +74,7 @@ vault:
 # By name, such as `search: {}`.
 observers: {}
 
-# By name, such as `erp: {kind: epcis}`. The kinds are epcis, etcd, zookeeper, sql and commit.
+# By name, such as `erp: {kind: epcis}`. The kinds are http, epcis, etcd, zookeeper, commit, sql, kafka and webhook.
 gateways: {}
 
 # The validator and each observer can override these, and set tlsSecret, nodeSelector, tolerations, affinity,
@@ -91,7 +95,7 @@ nodeDefaults:
 
 # Each gateway can override these, and set the same further values as a node.
 gatewayDefaults:
-  # Only the EPCIS gateway and an export to SQLite have a volume.
+  # Only the gateways for HTTP and EPCIS, and the exports to SQLite and to a webhook have a volume.
   storage:
     size: 10Gi
     className: ""

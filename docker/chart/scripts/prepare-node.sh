@@ -48,11 +48,16 @@ check_signer() {
   fi
 }
 
+# Whether a directory has a genesis, and the state that it may import.
+has_genesis() {
+  [ -e "$1/genesis.json" ] && { [ -e "$1/genesis.state" ] || ! grep -q '"state" *: *{' "$1/genesis.json"; }
+}
+
 install_genesis() {
   # A restart takes genesis.json for the sign that all is there, so it comes last.
   for file in genesis.state genesis.json; do
-    if [ -e "$GENESIS_DIRECTORY/$file" ]; then
-      cat "$GENESIS_DIRECTORY/$file" > genesis.new
+    if [ -e "$1/$file" ]; then
+      cat "$1/$file" > genesis.new
       sync genesis.new
       mv genesis.new "$file"
     fi
@@ -62,6 +67,12 @@ install_genesis() {
 if [ "${POD_NAME##*-}" != 0 ]; then
   refuse "SECOND_REPLICA: $POD_NAME would be another node behind the same Service; scale back to one pod"
 fi
+
+for volume in "$PWD" ${SIGNER_HOME:+"$SIGNER_HOME"}; do
+  if [ ! -w "$volume" ]; then
+    refuse "VOLUME_NOT_WRITABLE: fsGroup was not applied to $volume; use a kubelet of 1.32 or newer, and a storage driver whose fsGroupPolicy applies it"
+  fi
+done
 
 if [ ! -e keys ]; then create_keys; fi
 if [ "$SIGNER_HOME" ] && ! has_links; then name_signer; fi
@@ -74,10 +85,12 @@ if has_links; then
 fi
 
 if [ ! -e genesis.json ]; then
-  echo 'Waiting for the ConfigMap with genesis.json.'
+  echo 'Waiting for genesis.json, and for genesis.state if it imports one, in the ConfigMap or in /tmp/genesis.'
   # Not for the file in the home: the end of this container would also end the command that is writing there.
-  until [ -e "$GENESIS_DIRECTORY/genesis.json" ]; do sleep 1; done
-  if [ ! -e genesis.json ]; then install_genesis; fi
+  until has_genesis /tmp/genesis || has_genesis "$GENESIS_DIRECTORY"; do sleep 1; done
+  if has_genesis /tmp/genesis; then source=/tmp/genesis; else source=$GENESIS_DIRECTORY; fi
+  if [ ! -e genesis.json ]; then install_genesis "$source"; fi
+  rm -rf /tmp/genesis
 fi
 
 if [ "$SIGNER_HOME" ]; then

@@ -20,15 +20,26 @@ Most helpers take a workload: the values of one node or gateway with their defau
 {{- toJson $nodes }}
 {{- end }}
 
-{{/* All gateways, as JSON. `port` is 0 for those that do not listen. */}}
+{{/*
+All gateways, as JSON, with
+  port          0 for those that do not listen
+  hasWallet     whether it signs
+  issuesTokens  whether its callers need tokens of its own, because they act as its wallet
+  hasData       whether it has a volume
+  needsGenesis  whether it is told its network. The others remember theirs, in their volume or in Kafka
+*/}}
 {{- define "quorate.gateways" -}}
 {{- $gateways := list }}
 {{- range $key, $own := .Values.gateways }}
   {{- $name := printf "%s-%s" $.Release.Name $key }}
-  {{- $port := get (dict "epcis" 7500 "etcd" 2379 "zookeeper" 2181 "sql" 0 "commit" 0) $own.kind }}
+  {{- $port := get (dict "http" 7600 "epcis" 7500 "etcd" 2379 "zookeeper" 2181) $own.kind | default 0 }}
   {{- if dig "options" "peer" nil $own }}{{ $port = 7500 }}{{ end }}
   {{- $defaults := merge (dict "node" "validator" "secret" $name "options" dict) (deepCopy $.Values.gatewayDefaults) }}
-  {{- $identity := dict "name" $name "key" $key "role" "gateway" "port" $port }}
+  {{- $identity := dict "name" $name "key" $key "role" "gateway" "port" $port
+    "hasWallet" (not (has $own.kind (list "sql" "kafka" "webhook")))
+    "issuesTokens" (has $own.kind (list "http" "epcis"))
+    "hasData" (or (has $own.kind (list "http" "epcis" "webhook")) (eq (toString $own.database) "sqlite"))
+    "needsGenesis" (has $own.kind (list "etcd" "zookeeper" "commit" "sql")) }}
   {{- $gateways = append $gateways (mergeOverwrite $defaults $own $identity) }}
 {{- end }}
 {{- toJson $gateways }}
@@ -64,6 +75,13 @@ labels:
 {{ .tlsSecret | default .root.Values.api.tlsSecret | default (printf "%s-tls" .root.Release.Name) }}
 {{- end }}
 
+{{/* The port that the `service` of a workload has on the machines, if it is fixed. The range is Kubernetes' default. */}}
+{{- define "quorate.nodePort" -}}
+{{- $announced := regexFind "[0-9]+$" (.announce | default "") | atoi }}
+{{- $isAnnounced := and (eq (dig "service" "type" "" .) "NodePort") (ge $announced 30000) (le $announced 32767) }}
+{{- with dig "service" "nodePort" (ternary $announced 0 $isAnnounced) . }}{{ . }}{{ end }}
+{{- end }}
+
 {{/* A value as a variable or an option takes it. Numbers go through JSON, or a million would become 1e+06. */}}
 {{- define "quorate.text" -}}
 {{- if kindIs "slice" . }}{{ join "," . }}{{ else if kindIs "string" . }}{{ . }}{{ else }}{{ toJson . }}{{ end }}
@@ -77,7 +95,7 @@ labels:
 {{- end }}
 {{- end }}
 
-{{/* The variables by which a node or the EPCIS gateway admits callers, as JSON. They override config.toml. */}}
+{{/* The variables by which a node, or a gateway that issues tokens, admits callers, as JSON. They override config.toml. */}}
 {{- define "quorate.accessVariables" -}}
 {{- $access := .root.Values.api.access }}
 {{- $isOpen := eq $access "open" }}

@@ -31,6 +31,14 @@
   {{- if and (ne $access "tls") (or .tlsSecret $.Values.api.tlsSecret) }}
     {{- fail (printf "tlsSecret is set, but api.access is %s: set api.access to tls" $access) }}
   {{- end }}
+  {{- $at := ternary "validator" (print "gateways." .key) (eq .role "validator") }}
+  {{- $type := dig "service" "type" "ClusterIP" . }}
+  {{- if and (eq $type "NodePort") (not (include "quorate.nodePort" .)) }}
+    {{- fail (printf "%s.service.type is NodePort, and Kubernetes would pick another port for each installation: set %s.service.nodePort" $at $at) }}
+  {{- end }}
+  {{- if and (eq $type "ClusterIP") (include "quorate.nodePort" .) }}
+    {{- fail (printf "%s.service.nodePort is set, but its type is ClusterIP: set that to NodePort" $at) }}
+  {{- end }}
 {{- end }}
 
 {{- $monitor := .Values.metrics.serviceMonitor.enabled }}
@@ -61,7 +69,10 @@
   {{- if and .database (not (regexMatch (ternary "^(sqlite$|postgres(ql)?://)" "^postgres(ql)?://" (eq .kind "sql")) .database)) }}
     {{- fail (printf "%s.database must be postgres://USER@HOST/DATABASE%s" $at (ternary ", or sqlite" "" (eq .kind "sql"))) }}
   {{- end }}
+  {{- if regexMatch "[@?]" (.options.url | default "") }}
+    {{- fail (printf "%s.options.url has a login or a query: remove it, and put the URL into the key webhook-url of the Secret %s" $at .secret) }}
+  {{- end }}
   {{- if and (not .port) (or .from .service .hosts) }}
-    {{- fail (printf "%s does not listen without options.peer: remove from, hosts and service" $at) }}
+    {{- fail (printf "%s does not listen%s: remove from, hosts and service" $at (ternary " without options.peer" "" (eq .kind "commit"))) }}
   {{- end }}
 {{- end }}

@@ -19,7 +19,12 @@ spec:
   selector:
     app: {{ .name | quote }}
   ports:
-    - { name: {{ .kind }}, port: {{ .port }} }
+    {{- /* Meshes and ingress controllers would take the name http for that of the protocol. */}}
+    - name: {{ .kind | replace "http" "https" }}
+      port: {{ .port }}
+      {{- with include "quorate.nodePort" . }}
+      nodePort: {{ . }}
+      {{- end }}
 {{- end }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -5,10 +5,11 @@
 {{- $_ := set . "root" $ }}
 {{- /* checks.yaml refuses a gateway without its node. */}}
 {{- $node := get $nodes .node | default . }}
-{{- $hasWallet := ne .kind "sql" }}
-{{- $hasData := or (eq .kind "epcis") (eq (toString .database) "sqlite") }}
+{{- $mountsGenesis := and .needsGenesis (not $.Values.genesisId) }}
+{{- /* The export needs the first balances, and not only the id. */}}
+{{- $fetchesGenesis := and (eq .kind "sql") $.Values.genesisId }}
 
-{{- $env := ternary (include "quorate.accessVariables" . | fromJson) dict (eq .kind "epcis") }}
+{{- $env := ternary (include "quorate.accessVariables" . | fromJson) dict .issuesTokens }}
 {{- $_ := set $env "QUORATE_RPC" (printf "https://%s:7401" (include "quorate.host" $node)) }}
 {{- /* Unlike --tls-ca, it keeps the public authorities, for webhooks and the agents of others. */}}
 {{- $_ := set $env "NODE_EXTRA_CA_CERTS" "/etc/quorate/node/ca.crt" }}
@@ -19,15 +20,34 @@ metadata:
   {{- include "quorate.metadata" . | nindent 2 }}
 spec:
   {{- include "quorate.statefulSet" . | nindent 2 }}
-      {{- if eq .kind "epcis" }}
+      {{- if .issuesTokens }}
       initContainers:
-        # The gateway has tokens of its own, because its callers act as its wallet.
         - name: prepare
           {{- include "quorate.container" $ | nindent 10 }}
           command: [sh, -c, "touch config.toml && quorate auth init"]
           resources: {{ toJson .resources }}
           volumeMounts:
             - { name: gateway, mountPath: /var/lib/quorate }
+      {{- else if $fetchesGenesis }}
+      initContainers:
+        - name: prepare
+          {{- include "quorate.container" $ | nindent 10 }}
+          command:
+            - node
+            - --input-type=module
+            - --eval
+            - |
+              {{- $.Files.Get "scripts/fetch-genesis.js" | replace "\r" "" | nindent 14 }}
+          env:
+            {{- include "quorate.env" $env | trim | nindent 12 }}
+            - name: QUORATE_AUTH_TOKEN
+              valueFrom:
+                secretKeyRef: { name: {{ quote .secret }}, key: token }
+          resources: {{ toJson .resources }}
+          volumeMounts:
+            - { name: gateway, mountPath: /var/lib/quorate }
+            - { name: genesis, mountPath: /etc/quorate/genesis }
+            - { name: node, mountPath: /etc/quorate/node, readOnly: true }
       {{- end }}
       containers:
         - name: gateway
@@ -45,6 +65,11 @@ spec:
             - name: PGPASSWORD
               valueFrom:
                 secretKeyRef: { name: {{ quote .secret }}, key: database-password, optional: true }
+            {{- end }}
+            {{- if and (eq .kind "webhook") (not .options.url) }}
+            - name: WEBHOOK_URL
+              valueFrom:
+                secretKeyRef: { name: {{ quote .secret }}, key: webhook-url }
             {{- end }}
           {{- if .port }}
           ports:
@@ -65,9 +90,10 @@ spec:
             - { name: gateway, mountPath: /var/lib/quorate }
             - { name: tmp, mountPath: /tmp }
             - { name: secret, mountPath: /etc/quorate/secret, readOnly: true }
-            {{- if $hasWallet }}
+            {{- if .hasWallet }}
             - { name: wallet, mountPath: /var/lib/quorate/wallets, readOnly: true }
-            {{- else }}
+            {{- end }}
+            {{- if or $mountsGenesis $fetchesGenesis }}
             - { name: genesis, mountPath: /etc/quorate/genesis, readOnly: true }
             {{- end }}
             - { name: node, mountPath: /etc/quorate/node, readOnly: true }
@@ -82,20 +108,23 @@ spec:
             {{- end }}
       volumes:
         {{- include "quorate.scratch" "tmp" | nindent 8 }}
-        {{- if not $hasData }}
+        {{- if not .hasData }}
         {{- include "quorate.scratch" "gateway" | nindent 8 }}
         {{- end }}
         - name: secret
           secret:
             secretName: {{ quote .secret }}
             defaultMode: 288 # 0440
-        {{- if $hasWallet }}
+        {{- if .hasWallet }}
         - name: wallet
           secret:
             secretName: {{ quote .secret }}
             defaultMode: 288
             items: [{ key: wallet.json, path: gateway.json }]
-        {{- else }}
+        {{- end }}
+        {{- if $fetchesGenesis }}
+        {{- include "quorate.scratch" "genesis" | nindent 8 }}
+        {{- else if $mountsGenesis }}
         - name: genesis
           configMap:
             name: {{ $.Release.Name }}-genesis
@@ -118,7 +147,7 @@ spec:
           configMap:
             name: {{ quote . }}
         {{- end }}
-  {{- if $hasData }}
+  {{- if .hasData }}
   volumeClaimTemplates:
     {{- include "quorate.claim" (dict "name" "gateway" "storage" .storage) | nindent 4 }}
   {{- end }}

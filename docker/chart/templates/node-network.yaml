@@ -42,7 +42,11 @@ spec:
   # Nodes become ready only by connecting to each other.
   publishNotReadyAddresses: true
   ports:
-    - { name: peers, port: 7400 }
+    - name: peers
+      port: 7400
+      {{- with include "quorate.nodePort" . }}
+      nodePort: {{ . }}
+      {{- end }}
 {{- end }}
 
 {{- $callers := $.Values.api.from }}

@@ -1,4 +1,5 @@
 /** Lints and renders the Helm chart, and has a real API server judge the result. No pod runs here. */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -6,7 +7,7 @@ import { unwrap } from '../../../ledger/types/errors.ts';
 import { type Config, parseConfig } from '../../../node/home/config.ts';
 import { exposureFault, needsCredentials, unencryptedFault } from '../../../node/rpc/auth/exposure.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
-import { type Cluster, startCluster, type Terminal, until } from './cluster.ts';
+import { type Cluster, DOCKER, startCluster, type Terminal, until } from './cluster.ts';
 import { IMAGE } from './image.ts';
 import { type Container, containersOf, type Pod } from './objects.ts';
 
@@ -21,7 +22,11 @@ const MONITORED = { from: [{ podSelector: {} }], serviceMonitor: { enabled: true
 const VALUES = {
   defaults: {},
   everything: readFileSync(join(import.meta.dirname, 'everything.yaml'), 'utf8'),
-  open: { api: { access: 'open', from: [{ podSelector: {} }] }, metrics: MONITORED },
+  open: {
+    api: { access: 'open', from: [{ podSelector: {} }] },
+    metrics: MONITORED,
+    validator: { announce: 'east.example:30741', service: { type: 'NodePort' } },
+  },
   observing: {
     api: { access: 'tls' },
     metrics: MONITORED,
@@ -161,6 +166,7 @@ it.each([
   ['everything', 'quorate', 'node'],
   ['everything', 'quorate-search', 'node'],
   ['everything', 'quorate-erp', 'gateway'],
+  ['everything', 'quorate-api', 'gateway'],
   ['observing', 'quorate-audit', 'node'],
   ['observing', 'quorate-erp', 'gateway'],
 ] as const)('with the values %s, %s needs tokens, whatever its config.toml says', async (release, workload, name) => {
@@ -175,12 +181,13 @@ it.each([
 
 it('admits only the pods that the values name, and each gateway to its own node', async () => {
   const monitoring = [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'monitoring' } } }];
-  const ofValidator = ['erp', 'etcd', 'orders', 'shop', 'zoo'].map(name => `quorate-${name}`);
+  const ofValidator = ['api', 'erp', 'etcd', 'orders', 'shop', 'zoo'].map(name => `quorate-${name}`);
+  const ofObserver = ['events', 'file', 'hook', 'reports'].map(name => `quorate-${name}`);
   expect(await ingressOf('everything')).toEqual({
     quorate: { 7400: 'everybody', 7401: podsOf('shop', ...ofValidator), 7402: monitoring },
-    'quorate-search': { 7400: 'everybody', 7401: podsOf('shop', 'quorate-file', 'quorate-reports'), 7402: monitoring },
+    'quorate-search': { 7400: 'everybody', 7401: podsOf('shop', ...ofObserver), 7402: monitoring },
+    ...Object.fromEntries([...ofValidator, ...ofObserver].map(name => [name, {}])),
     'quorate-erp': { 7500: [{ ipBlock: { cidr: '192.0.2.0/24' } }] },
-    ...Object.fromEntries(['etcd', 'file', 'orders', 'reports', 'shop', 'zoo'].map(name => [`quorate-${name}`, {}])),
   });
 });
 
@@ -216,6 +223,37 @@ it("gives the node the signer's socket, and nothing else of it", async () => {
   expect(JSON.stringify(node)).not.toMatch(/vault/i);
 });
 
+it.each([
+  ['open', 'quorate-peers', 30_741],
+  ['everything', 'quorate-peers', 30_740],
+  ['everything', 'quorate-api', 30_760],
+] as const)('with the values %s, gives %s the port %i of the machines', async (release, name, nodePort) => {
+  expect((await terminals[release].get('service', name))!.spec.ports).toMatchObject([{ nodePort }]);
+});
+
+it('tells a gateway without a volume its network, by the ConfigMap or by the id alone', async () => {
+  const { command } = await containerOf('observing', 'quorate-etcd', 'gateway');
+  expect(command).toContain('--genesis=/etc/quorate/genesis/genesis.json');
+  for (const name of ['etcd', 'zoo', 'shop'])
+    expect((await containerOf('everything', `quorate-${name}`, 'gateway')).command.join(' ')).toMatch(
+      /--genesis=\d{64}/,
+    );
+  const volumes = (await templatesOf(terminals.everything)).flatMap(({ spec }) => spec.volumes);
+  expect(volumes.filter(({ configMap }) => configMap?.name === 'quorate-genesis' && !configMap.optional)).toEqual([]);
+});
+
+it('refuses a cluster, and a volume, in which a node could not write its keys', async () => {
+  const rendering = terminals.defaults.run('helm template quorate docker/chart --kube-version 1.31.9');
+  await expect(rendering).rejects.toThrow('chart requires kubeVersion');
+  const { stderr } = spawnSync('sh', ['-c', readFileSync(join(DOCKER, 'chart/scripts/prepare-node.sh'), 'utf8')], {
+    cwd: '/',
+    env: { POD_NAME: 'quorate-0', SIGNER_HOME: '' },
+    encoding: 'utf8',
+    ...(process.getuid?.() === 0 && { uid: IMAGE.user }),
+  });
+  expect(stderr).toMatch(/^error: VOLUME_NOT_WRITABLE: /);
+});
+
 const withTls = (gateway: object): object => ({ api: { access: 'tls' }, gateways: { g: gateway } });
 
 it.each<[object, string]>([
@@ -245,7 +283,14 @@ it.each<[object, string]>([
   [{ observers: { ['a'.repeat(50)]: {} } }, 'use up to 52'],
   [{ gateways: { g: { kind: 'epcis' } } }, 'calls its node with a token'],
   [{ ...withTls({ kind: 'epcis' }), observers: { g: {} } }, 'has the name of an observer'],
-  [withTls({ kind: 'kafka' }), "must be one of 'epcis', 'etcd', 'zookeeper', 'sql', 'commit'"],
+  [withTls({ kind: 'mqtt' }), "must be one of 'http', 'epcis', 'etcd'"],
+  [{ validator: { announce: 'east.example:7400', service: { type: 'NodePort' } } }, 'set validator.service.nodePort'],
+  [withTls({ kind: 'http', service: { type: 'NodePort' } }), 'set gateways.g.service.nodePort'],
+  [withTls({ kind: 'http', service: { nodePort: 30_760 } }), 'its type is ClusterIP'],
+  [withTls({ kind: 'kafka', options: { brokers: ['a:1'] } }), "missing property 'topic'"],
+  [withTls({ kind: 'kafka', options: { brokers: ['a:1'], topic: 't', sasl: 'plain' } }), "'user' required"],
+  [withTls({ kind: 'webhook', options: { from: 'next' } }), "at '/gateways/g/options/from'"],
+  [withTls({ kind: 'webhook', options: { url: 'https://erp.example/?key=hunter2' } }), 'webhook-url of the Secret'],
   [withTls({ kind: 'epcis', node: 'search' }), 'there is no such node'],
   [withTls({ kind: 'epcis', options: { namespace: 'apps' } }), "additional properties 'namespace' not allowed"],
   [withTls({ kind: 'epcis', passphrase: 'hunter2' }), "additional properties 'passphrase' not allowed"],
@@ -267,14 +312,17 @@ it('keeps all volumes when the release is uninstalled', async () => {
   const terminal = cluster.terminal(join(directory, 'uninstalled'));
   terminal.write('values.yaml', VALUES.everything);
   await terminal.enter('uninstalled');
-  await terminal.run('helm install quorate docker/chart --values values.yaml');
-  await until('all pods exist', async () => (await terminal.list('pod')).length === 9);
+  const ports = '--set validator.service.nodePort=30742,gateways.api.service.nodePort=30762';
+  await terminal.run(`helm install quorate docker/chart --values values.yaml ${ports}`);
+  await until('all pods exist', async () => (await terminal.list('pod')).length === 12);
   await terminal.run('helm uninstall quorate');
   await until('no pod is left', async () => (await terminal.list('pod')).length === 0);
   const claims = await terminal.list('persistentvolumeclaim');
   expect(claims.map(({ metadata }) => metadata.name)).toEqual([
+    'gateway-quorate-api-0',
     'gateway-quorate-erp-0',
     'gateway-quorate-file-0',
+    'gateway-quorate-hook-0',
     'home-quorate-0',
     'home-quorate-search-0',
     'signer-quorate-0',

@@ -3,6 +3,7 @@ image:
   repository: registry.example:5000/north/quorate
   digest: sha256:0000000000000000000000000000000000000000000000000000000000000000
   pullSecrets: [registry]
+genesisId: "1234567890123456789012345678901234567890123456789012345678901234"
 peers: [/dns4/south.example/tcp/7400, /ip6/2001:db8::2/tcp/7400]
 api:
   access: tls
@@ -33,7 +34,7 @@ nodeDefaults:
     collections: { memberMb: 5, repairMegabits: 8 }
 validator:
   announce: north.example:7400
-  service: { annotations: { example.com/internal: "true" } }
+  service: { nodePort: 30740, annotations: { example.com/internal: "true" } }
   signer:
     {
       enabled: true,
@@ -88,3 +89,21 @@ gateways:
     kind: commit
     database: postgres://shop@db.example/orders
     options: { peer: { qr1south: "https://south.example:7500" }, peerKey: { qr1south: "ed25519:00" } }
+  api: { kind: http, service: { type: NodePort, nodePort: 30760 } }
+  events:
+    kind: kafka
+    node: search
+    options:
+      brokers: ["a.example:9093", "b.example:9093"]
+      topic: ledger
+      brokerTls: true
+      brokerCa: /etc/quorate/secret/kafka-ca.crt
+      brokerClientCert: /etc/quorate/secret/client.crt
+      brokerClientKey: /etc/quorate/secret/client.key
+      plaintext: false
+      sasl: scram-sha-512
+      user: exporter
+      kind: [tokens.transferred]
+      account: [qr1north]
+      from: 2000000
+  hook: { kind: webhook, node: search, options: { module: [tokens], from: "100:3" } }

@@ -15,7 +15,7 @@ import { IMAGE } from './image.ts';
 import { type Container, containersOf, type Pod, type Probe, type Variable, type Volume } from './objects.ts';
 
 const PATHS = '(/var/lib/quorate|/etc/quorate|/run/quorate|/tmp)';
-const PORTS = [...IMAGE.ports, 7500, 2379, 2181];
+const PORTS = [...IMAGE.ports, 7500, 7600, 2379, 2181];
 const OWN_ADDRESS = new RegExp(`(0\\.0\\.0\\.0:|127\\.0\\.0\\.1:|localhost:|^--port=)(${PORTS.join('|')})\\b`, 'g');
 const SERVICE_ADDRESS = /([\w-]+)\.[\w-]+\.svc(:|\/tcp\/)(\d+)/g;
 
@@ -59,7 +59,7 @@ export class Kubelet {
   async start(workload: string): Promise<void> {
     const pod = await this.#terminal.podOf(workload);
     await this.stop(workload);
-    const free = (await choosePorts(0, 2)).flatMap(each => Object.values(each));
+    const free = (await choosePorts(0, 3)).flatMap(each => Object.values(each));
     for (const [at, port] of PORTS.entries())
       if (!this.#ports.has(`${workload}:${port}`)) this.#ports.set(`${workload}:${port}`, free[at]!);
     rmSync(this.#pathOf(pod), { recursive: true, force: true });
@@ -73,6 +73,8 @@ export class Kubelet {
       if (encoded === undefined && !optional) throw new Error(`the Secret ${name} has no key ${key}`);
       return encoded && atob(encoded);
     };
+    const expand = (word: string, { env = [] }: Container): string =>
+      env.reduce((text, variable) => text.replaceAll(`$(${variable.name})`, () => resolve(variable) ?? ''), word);
     const containers = containersOf(pod);
     for (const container of containers) this.#create(workload, pod, container, resolve);
     const processes: Process[] = [];
@@ -80,7 +82,8 @@ export class Kubelet {
     const startFrom = (at: number): void => {
       const container = containers[at];
       if (container === undefined || this.#pods.get(workload)?.pod !== pod) return;
-      const child = this.#spawn(workload, pod, container);
+      const command = container.command.map(word => expand(word, container));
+      const child = this.#spawn(workload, pod, { ...container, command });
       processes.push({ container, child });
       if (container.restartPolicy === 'Always') startFrom(at + 1);
       else child.once('exit', code => code === 0 && startFrom(at + 1));

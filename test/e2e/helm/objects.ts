@@ -85,7 +85,7 @@ export interface Objects {
     readonly spec: {
       readonly type: string;
       readonly selector: Texts;
-      readonly ports: readonly { readonly name: string; readonly port: number }[];
+      readonly ports: readonly { readonly name: string; readonly port: number; readonly nodePort?: number }[];
     };
   };
   readonly networkpolicy: {

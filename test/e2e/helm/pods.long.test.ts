@@ -1,10 +1,18 @@
 /** Follows the README of the Helm chart on a real control plane, and runs the pods as local processes. */
+import { once } from 'node:events';
 import { appendFileSync, copyFileSync, existsSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { text } from 'node:stream/consumers';
+import { Webhook } from 'standardwebhooks';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { choosePorts } from '../../../cli/network/ports.ts';
+import { PASSWORD, secureSettings } from '../../gateways/kafka/e2e/security.ts';
+import { committedEvents } from '../../gateways/kafka/e2e/topics.ts';
 import { createCertificate } from '../../support/certificates.ts';
+import { startKafka } from '../../support/kafka.ts';
 import { hasPostgres, postgresTitle, startPostgres } from '../../support/postgres.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { startVault } from '../../support/vault-server.ts';
@@ -142,7 +150,15 @@ it('founds a network with a validator and its signer', async () => {
 });
 
 it('opens the API to callers with a token', async () => {
-  north.certify('quorate', 'quorate-search', 'quorate-erp', 'quorate-etcd', 'quorate-zoo', 'quorate-shop');
+  north.certify(
+    'quorate',
+    'quorate-search',
+    'quorate-erp',
+    'quorate-etcd',
+    'quorate-zoo',
+    'quorate-shop',
+    'quorate-api',
+  );
   north.addValues(blocksOf('Opening the API', 'yaml')[0]!);
   expect(await north.follow('Opening the API')).toContain('Secret quorate-tls, for quorate.ledger.svc and localhost');
   expect(await north.kubelet.stop('quorate')).toEqual({ prepare: 0, signer: 0, node: 0 });
@@ -238,6 +254,57 @@ it('runs the gateway for ZooKeeper', async () => {
   const ask = `printf ruok | openssl s_client -quiet -connect ${address} ${CLIENT.replaceAll('--', '-')} || true`;
   expect(await north.run(ask)).toBe('imok');
   expect(await north.kubelet.stop('quorate-zoo')).toEqual({ gateway: 0 });
+});
+
+it('runs the HTTP gateway, and the exports to Kafka and to a webhook, which continue in new pods', async () => {
+  const section = 'The HTTP gateway, Kafka and webhooks';
+  const place = temporaryDirectory();
+  const authority = createCertificate(place, 'authority');
+  const listeners = { SECURE: { protocol: 'SASL_SSL' } };
+  const kafka = await startKafka(place, { listeners, settings: secureSettings(place, authority, 'secure') });
+  onTestFinished(() => kafka.kill());
+  copyFileSync(authority.cert, north.pathOf('kafka-ca.crt'));
+  north.terminal.write('kafka-password', PASSWORD);
+  const received: { readonly path: string; readonly event: string }[] = [];
+  const certificate = { cert: north.terminal.read('tls.crt'), key: north.terminal.read('tls.key') };
+  const receiver = createServer(certificate, async (request, response) => {
+    const event = await text(request);
+    new Webhook(north.terminal.read('webhook-secret').trim()).verify(event, request.headers as Record<string, string>);
+    received.push({ path: request.url!, event });
+    response.end();
+  });
+  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void receiver.close());
+  const origin = `https://localhost:${(receiver.address() as AddressInfo).port}`;
+  const values = blocksOf(section, 'yaml')[0]!.replace('gateways:\n', '');
+  north.addValues(
+    values.replace('kafka.example:9093', kafka.addressOf('SECURE')).replace('https://erp.example', origin),
+  );
+  await north.follow(section);
+
+  async function write(key: string): Promise<void> {
+    for (const name of ['api', 'events', 'hook']) await north.start(`quorate-${name}`);
+    if (!existsSync(north.pathOf('shop.token'))) await north.follow(section, 1);
+    const body = JSON.stringify({ operations: [{ kind: 'kv.put', payload: { key, value: btoa('yes') } }] });
+    const post = `-H 'Content-Type: application/json' -H 'Idempotency-Key: ${key}' -d '${body}'`;
+    const send = (options: string) => north.call('quorate-api', 7600, '/v1/transactions', `${post} ${options}`);
+    expect(await send('')).toMatch(/ 401$/);
+    expect(await send('-H "Authorization: Bearer $(cat shop.token)"')).toMatch(/ 20[02]$/);
+    await north.kubelet.until('quorate-hook', 'it posts', () => received.some(({ event }) => event.includes(key)));
+    await north.kubelet.untilLogged('quorate-events', 'gateway', 'following');
+    await north.kubelet.until('quorate-events', 'it writes', async () =>
+      JSON.stringify(await committedEvents(kafka, 'ledger')).includes(key),
+    );
+    for (const name of ['api', 'events', 'hook']) await north.kubelet.stop(`quorate-${name}`);
+  }
+
+  await write('north/by-http');
+  const secret = JSON.stringify({ stringData: { 'webhook-url': `${origin}/hook?key=sesame` } });
+  await north.run(`kubectl patch secret quorate-hook --patch '${secret}'; sed -i 's|url: "[^"]*", ||' north.yaml
+    ${UPGRADE}`);
+  await write('north/again');
+  expect([received[0]!.path, received.at(-1)!.path]).toEqual(['/hook', '/hook?key=sesame']);
+  expect(new Set(received.map(({ event }) => event)).size).toBe(received.length);
 });
 
 it.skipIf(!hasPostgres)(postgresTitle('runs the agent of commit, and the export to PostgreSQL'), async () => {
@@ -356,6 +423,47 @@ it('takes over the volume and the load balancer of the former manifest, and move
   await operator.start();
   expect(await operator.record('signed')).toContain('north/before');
   expect(kubelet.log('quorate', 'signer')).toContain('the node is connected');
+});
+
+it('runs a network whose genesis fits into no ConfigMap, with its imported state', async () => {
+  const operator = newOperator('large');
+  const { terminal, kubelet } = operator;
+  await terminal.enter('large');
+  operator.addValues(`${blocksOf('Without a load balancer', 'yaml')[0]}api: { access: tls }\n`);
+  operator.certify('quorate', 'quorate-search');
+  await operator.run(`kubectl create secret generic quorate-tls --from-file tls.crt --from-file tls.key --from-file ca.crt
+    helm install quorate docker/chart --values north.yaml --set validator.stopped=true`);
+  await operator.startStopped();
+  await operator.run(`quorate wallet create north
+    prepare quorate genesis card --member north --name North --address 127.0.0.1:${kubelet.portOf('quorate', 7400)} \\
+      --account-key "$(key north)" --out /tmp/north.card
+    prepare cat /tmp/north.card > north.card
+    quorate genesis sign north.card --wallet north`);
+  const holders = Array.from({ length: 8_000 }, (_, i) => [`0x1${i.toString(16).padStart(39, '0')}`, { balance: '1' }]);
+  terminal.write('state.json', { alloc: Object.fromEntries(holders) });
+  await operator.run(`quorate genesis assemble north.card --out genesis.json
+    quorate evm import state.json --genesis genesis.json --member north`);
+  await expect(operator.run('kubectl create configmap big --from-file genesis.json')).rejects.toThrow('Too long');
+  await operator.follow('A large genesis');
+  await operator.start();
+
+  operator.forward('https');
+  const QUORATE_AUTH_TOKEN = await operator.run('token quorate read,submit operator');
+  Object.assign(terminal.env, { QUORATE_AUTH_TOKEN, QUORATE_TLS_CA: 'ca.crt' });
+  operator.addValues('observers: { search: {} }\ngateways: { reports: { kind: sql, database: sqlite } }\n');
+  await operator.run(`kubectl create secret generic quorate-reports --from-file token=<(token quorate read sql; echo)
+    ${UPGRADE}`);
+  await kubelet.start('quorate-search');
+  await kubelet.untilLogged('quorate-search', 'prepare', 'Waiting for genesis.json');
+  await operator.follow('Observers', 1);
+  await operator.follow('A large genesis', 1);
+  await kubelet.untilReady('quorate-search');
+  await operator.start('quorate-reports');
+  await kubelet.untilLogged('quorate-reports', 'gateway', 'following');
+  using database = new DatabaseSync(operator.pathOf('gateway-quorate-reports-0/ledger.db'), { timeout: 60_000 });
+  expect(database.prepare("SELECT count(*) AS n FROM balances WHERE token = 'ETH'").get()).toEqual({ n: 8_000 });
+  await operator.follow('Backing up the keys');
+  expect(await operator.run('tar --list < quorate.tar')).toContain('genesis.state');
 });
 
 it('keeps the keys of the signer and of a gateway in a vault, and starts no second signer for one key', async () => {
