@@ -69,7 +69,9 @@ export async function convert(sources: Sources, output: Pick<Output, 'progress'>
   for (const account of accounts) checkCode(account, codeOf(dump, account), linked.has(account.address));
   const addresses = [...new Set([...dump.accounts.keys(), ...listed])];
   const hasKey = (address: Hex): boolean => isUndelegated.has(address) || !dump.accounts.get(address)?.codeHash;
-  const firstBlockNumber = lastBlockOf(dump, accounts, options);
+  // The genesis may name that block already.
+  const lastBlock = options.lastBlock ?? (genesis.evm?.firstBlockNumber || undefined);
+  const firstBlockNumber = lastBlockOf(dump, accounts, { ...options, lastBlock });
   const ether = etherOf(accounts, options.ether ?? genesis.evm?.ether ?? null);
   const calls = await contractCallsOf(dump, genesis);
   const moved = erc20.map(token => movedToken(token, calls, addresses, options, output));

@@ -85,7 +85,9 @@ export async function readDocuments(
       message:
         `${path} is cut off, or is not JSON, within its first ${source.bytesRead} bytes ` +
         `(${(error as Error).message})`,
-      hint: 'write or copy it again, uncompressed, and without the log of the program: geth dump > FILE, not 2>&1',
+      hint:
+        'see whether it ends with an error of the program; write or copy it again, uncompressed, and without ' +
+        'the log: geth dump > FILE, not 2>&1',
     });
   }
 }

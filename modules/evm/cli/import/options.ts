@@ -16,7 +16,7 @@ export interface ImportOptions {
   readonly member: MemberId;
   readonly ether?: string;
   readonly codeBytesMax?: number;
-  readonly lastBlock?: number;
+  readonly lastBlock?: number | undefined;
   readonly addresses?: string;
   readonly deployer?: readonly (Hex | 'none')[];
   readonly erc20?: readonly MovedToken[];

@@ -262,6 +262,12 @@ it('keeps the name and the admins of a token that the genesis has prepared', asy
   expect(parametersOf(tree).ether).toBe('GAS');
 });
 
+it('keeps the first block number that the genesis has', async () => {
+  const json = genesisJson();
+  const { run } = site({ ...json, modules: { ...json.modules, evm: { firstBlockNumber: 70 } } });
+  expect((await run(LINES)).json().firstBlockNumber).toBe(70);
+});
+
 it.each([
   [30_000, {}, 30_000],
   [1, { contractSizeLimit: 2_147_483_647 }, 131_072],
