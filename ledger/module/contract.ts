@@ -41,4 +41,7 @@ export { ledgerModule } from './module.ts';
 export { done, type ModuleState, type Outcome, operation, type Refusal, refuse } from './operation.ts';
 
 /** What an operation is given. */
-export type Context = Pick<FullContext, 'chainId' | 'state' | 'sender' | 'time' | 'height' | 'transaction' | 'emit'>;
+export type Context = Pick<
+  FullContext,
+  'chainId' | 'state' | 'sender' | 'time' | 'height' | 'transaction' | 'operationIndex' | 'emit'
+>;

@@ -79,6 +79,8 @@ export interface Builder {
   record(): Record<string, unknown>;
   list(items: unknown[]): unknown;
   none(): null;
+  /** Whether a field that the shape lacks is left out. Any other is a mismatch. */
+  skips?(name: string): boolean;
   /** For a value that contains no others. It calls {@link leafOf}, and may throw a {@link Mismatch} of its own. */
   leaf(shape: Shape, json: unknown): unknown;
 }
@@ -102,7 +104,7 @@ function structOf(shape: Shape, json: unknown, builder: Builder, type?: string):
   const { fields } = shape as ShapeOf<'struct'>;
   if (!isJsonRecord(json)) return mustBe('an object');
   for (const name in json) {
-    if (Object.hasOwn(fields, name) || (type !== undefined && name === 'type')) continue;
+    if (Object.hasOwn(fields, name) || (type !== undefined && name === 'type') || builder.skips?.(name)) continue;
     const names = Object.keys(fields);
     const hint = didYouMean(name.slice(0, 64), names, `the fields are: ${names.join(', ') || 'none'}`);
     throw new Mismatch('is no known field', hint).below(name);

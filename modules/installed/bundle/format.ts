@@ -25,6 +25,11 @@ export const invalidModule = (
   hint = 'change that, and pack the module again; modules/installed/README.md says what a module can do',
 ): FaultError => new FaultError({ code: 'MODULE_INVALID', message, hint });
 
+/** Throws MODULE_INVALID with a line for each problem, if there are any. */
+export function refuseAll(problems: readonly string[]): void {
+  if (problems.length > 0) throw invalidModule(problems.join('\n'));
+}
+
 /** Editors and git change the line ends of a file, and that must not change its hash. */
 export const withUnixLines = (text: string): string => text.replaceAll('\r\n', '\n');
 

@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import { transform } from 'sucrase';
 import { decodeText } from '../../../client/text/decode-text.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { instrument } from '../realm/instrument.ts';
 import { type LoadedModule, loadBundle } from '../realm/load.ts';
-import { invalidModule, resolveImport, type SourceFile, withUnixLines, writeBundle } from './format.ts';
+import { type Parsed, parseFile } from '../realm/parse.ts';
+import { childrenOf, lineOf } from '../realm/syntax.ts';
+import { invalidModule, refuseAll, resolveImport, withUnixLines, writeBundle } from './format.ts';
+import { problemsOf } from './problems.ts';
 
 const ENTRY = 'module.ts';
 
@@ -29,13 +31,17 @@ export function packFolder(folder: string): LoadedModule {
       message: `there is no ${join(folder, ENTRY)}`,
       hint: 'give the folder of a module, such as one that quorate module new has made',
     });
-  const files: SourceFile[] = [];
+  const files: Parsed[] = [];
   const begun = new Set<string>();
   function add(path: string): void {
     if (begun.has(path)) return;
     begun.add(path);
     const source = withoutTypes(path, withUnixLines(decodeText(readFileSync(join(folder, path)))));
-    for (const { from, line } of instrument(path, source).imports) {
+    const file = parseFile({ path, source });
+    for (const statement of childrenOf(file.program)) {
+      if (!('source' in statement && statement.source?.type === 'Literal')) continue;
+      const from = String(statement.source.value);
+      const line = lineOf(source, statement.source);
       // Loading refuses whatever is not below the folder.
       const imported = resolveImport(path, from);
       if (imported === null) continue;
@@ -43,8 +49,10 @@ export function packFolder(folder: string): LoadedModule {
         throw invalidModule(`${path}:${line}: there is no file ${from}`, 'import a file by its whole name, with .ts');
       add(imported);
     }
-    files.push({ path, source });
+    files.push(file);
   }
   add(ENTRY);
-  return loadBundle(writeBundle(files));
+  const bundle = writeBundle(files);
+  refuseAll(problemsOf(files));
+  return loadBundle(bundle);
 }

@@ -21,6 +21,7 @@ import { type Hash, isHash } from '../../../ledger/types/ids.ts';
 import { bundleFile } from '../bundle/folder.ts';
 import { hashOf, isBundleOrEmpty, withUnixLines } from '../bundle/format.ts';
 import { packFolder } from '../bundle/pack.ts';
+import { problemsOfBundle } from '../bundle/problems.ts';
 import { type LoadedModule, loadBundle } from '../realm/load.ts';
 import { checkConformance } from '../testing/conformance.ts';
 
@@ -73,6 +74,7 @@ async function install(file: string, options: { readonly hash?: Hash }, command:
   const bytes = utf8(bundle);
   const isNew = !existsSync(installed) || !readFileSync(installed).equals(bytes);
   if (isNew) await installFile(installed, bytes);
+  for (const problem of problemsOfBundle(bundle)) output.warn(problem);
   const { name } = declarations;
   output.answer(
     { name, hash, file: installed, isNew },

@@ -14,6 +14,7 @@ import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { installHint, isModuleFault, type ModuleVersion } from '../../../ledger/module/installed.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { bundleFile, readInstalled } from '../bundle/folder.ts';
+import { problemsOfBundle } from '../bundle/problems.ts';
 import { loadBundle } from '../realm/load.ts';
 import { type Need, needsAt, needsIn } from './needs.ts';
 
@@ -67,6 +68,18 @@ function problemOf(home: string, { name, hash }: ModuleVersion): Fault | null {
   }
 }
 
+/** An earlier release has packed what this one refuses. */
+function flawsOf(home: string, { name, hash, standing }: Wanted): Finding[] {
+  if (standing === 'earlier' || standing === 'ahead') return [];
+  return problemsOfBundle(readInstalled(home, hash)!).map(problem =>
+    warning(CHECK, {
+      code: 'MODULE_INVALID',
+      message: `the module ${name} can fail, or skip a check: ${problem}`,
+      hint: 'correct it, and propose the next version',
+    }),
+  );
+}
+
 /** One finding for each bundle with a problem, by its most urgent use. */
 function judge(home: string, wanted: readonly Wanted[]): Finding[] {
   const order = Object.keys(MEANINGS);
@@ -75,7 +88,9 @@ function judge(home: string, wanted: readonly Wanted[]): Finding[] {
   const findings = bundles.flatMap(version => {
     const problem = problemOf(home, version);
     const { judge, why } = MEANINGS[version.standing];
-    return problem === null ? [] : judge(CHECK, { ...problem, message: `${problem.message}: ${why(version.from)}` });
+    return problem === null
+      ? flawsOf(home, version)
+      : judge(CHECK, { ...problem, message: `${problem.message}: ${why(version.from)}` });
   });
   if (findings.length > 0) return findings;
   const names = [...new Set(bundles.map(({ name }) => name))].sort();

@@ -13,7 +13,7 @@ import { bundle } from './bundle.ts';
 import { entries } from './entries.ts';
 import { bundleUrl, moduleLink, moduleUrl } from './links.ts';
 import { module, modules } from './modules.ts';
-import { additionToTransaction, awaitsSigners, describeOperation } from './transaction.ts';
+import { additionToTransaction, describeOperation, whyOnlySigned } from './transaction.ts';
 
 const listed = async (call: RpcCall): Promise<readonly InstalledModule[]> =>
   itemsOf(await call('module_list', { limit: NAMED_MAX }));
@@ -46,9 +46,11 @@ export const installedPages: ModulePages = {
     },
   },
   describe: describeOperation,
-  outcome: ({ events }) => (events.some(awaitsSigners) ? 'Signed' : null),
-  remark: ({ events }) =>
-    events.some(awaitsSigners) ? html`<span class="doubt">others still had to sign</span>` : null,
+  outcome: ({ events }) => (whyOnlySigned(events) === null ? null : 'Signed'),
+  remark({ events }) {
+    const why = whyOnlySigned(events);
+    return why === null ? null : html`<span class="doubt">${why}</span>`;
+  },
   async keylessAccount(call, { address, member }) {
     const owner =
       member === null ? (await listed(call)).find(({ name }) => moduleAccount(name) === address) : undefined;

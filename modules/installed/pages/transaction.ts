@@ -38,9 +38,15 @@ function declarationsFor(call: RpcCall, kind: string, height: number | null): Pr
   return pending.getOrInsertComputed(id, () => declarationsAt(call, name, height).finally(() => pending.delete(id)));
 }
 
-/** Whether the event says that an operation has not taken effect, as more members have to send it. */
-export const awaitsSigners = ({ kind, attributes }: ReceiptEvent): boolean =>
-  isOfInstalledModule(kind) && kind === signedKind(moduleNameOf(kind)) && attributes.missing !== '0';
+/** Says why an operation with signers has not run in a transaction; null if it has, or there is none. */
+export function whyOnlySigned(events: readonly ReceiptEvent[]): string | null {
+  const signed = events.find(
+    ({ kind, attributes }) =>
+      isOfInstalledModule(kind) && kind === signedKind(moduleNameOf(kind)) && attributes.missing !== '0',
+  );
+  if (signed === undefined) return null;
+  return signed.attributes.missing === '' ? 'it had taken effect before' : 'others still had to sign';
+}
 
 export const describeOperation: NonNullable<ModulePages['describe']> = kind => {
   if (!isOfInstalledModule(kind)) return null;

@@ -1,20 +1,21 @@
 /** What a bundle gets when it imports `quorate/module`. client/index.ts has the same names, with their types. */
 import { sha256Hex } from '#crypto';
 import { isModuleName } from '../../../ledger/module/installed.ts';
+import { OPERATIONS_NUMBERED } from '../../../ledger/rules-version.ts';
 import { memberExists } from '../../../ledger/system/members/member.ts';
 import { tokens } from '../../../ledger/system/tokens/module.ts';
 import { AMOUNT_MAX, balanceOf } from '../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { assert } from '../../../ledger/types/assert.ts';
-import { fromHex, fromUtf8, toHex, utf8 } from '../../../ledger/types/bytes.ts';
+import { type Bytes, fromHex, fromUtf8, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
-import { anchorOf, disclosed } from '../../collections/rules/disclosure.ts';
+import { anchorOf } from '../../collections/rules/disclosure.ts';
 import { amountHeld, holderOf, isRecalled, QUESTION_REFUSALS, wasDelivered } from '../../supply/rules/questions.ts';
-import { accountOf, moduleAccount, type Payment, pay } from '../rules/calls.ts';
+import { accountOf, disclosed, moduleAccount, type Payment, pay } from '../rules/calls.ts';
+import { constant, expose, newRecord, type Untyped } from './context.ts';
 import { ENTRIES } from './entries.ts';
-import { constant, expose, newRecord, type Untyped } from './intrinsics.ts';
-import { charge, compared } from './meter.ts';
+import { charge, compared, follows } from './meter.ts';
 import { declare, demandOwnName, running, runningOperation } from './run.ts';
 import { TYPES } from './types.ts';
 import { copyIn, copyOut } from './values.ts';
@@ -84,6 +85,13 @@ function accountOfModule(name: string): string {
   return moduleAccount(name);
 }
 
+function disclosedToModule(_state: unknown, version: Bytes, body: Bytes): object | null {
+  const found = disclosed(running().view, version, body);
+  if (found === null || follows(OPERATIONS_NUMBERED)) return found;
+  const { versionId: _, ...shown } = found;
+  return shown;
+}
+
 const same = expose(declaration => declaration);
 
 export const CONTRACT_EXPORTS: object = constant({
@@ -116,7 +124,7 @@ export const CONTRACT_EXPORTS: object = constant({
   isRecalled: reading(isRecalled, ['string', 'string?'], QUESTION_STEPS),
 
   anchorOf: reading(anchorOf, ['string', 'string']),
-  disclosed: reading((_state, version, body) => disclosed(running().view, version, body), ['bytes', 'bytes']),
+  disclosed: reading(disclosedToModule, ['bytes', 'bytes']),
 });
 
 const PAYMENT_REFUSALS = Object.fromEntries(transfer.refusals!.map(code => [code, tokens.refusals[code]!.text]));

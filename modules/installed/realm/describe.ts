@@ -16,8 +16,8 @@ import {
   prefixOf,
 } from '../rules/declarations.ts';
 import { SIGNED_ATTRIBUTES, signedKind } from '../rules/signers.ts';
+import type { Untyped } from './context.ts';
 import { partsIn } from './entries.ts';
-import type { Untyped } from './intrinsics.ts';
 import { charge } from './meter.ts';
 import { isType, shapeIn, TYPE_EXPECTED } from './types.ts';
 import { type CheckedShape, copyOut } from './values.ts';

@@ -1,13 +1,16 @@
 /** The entries of a bundle: its only way to the state, and only to the keys that it declares below its name. */
 import { entry } from '../../../ledger/module/entry.ts';
 import { binaryStoredValue, type StoredValue } from '../../../ledger/module/installed.ts';
+import { KEY_PARTS_KEPT } from '../../../ledger/rules-version.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
 import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import { type DeclaredEntry, escapeKey, hasForm, prefixOf } from '../rules/declarations.ts';
 import { KeyIndex } from '../rules/key-index.ts';
-import { deep, expose, listOf, newRecord, type Untyped } from './intrinsics.ts';
-import { charge, compared } from './meter.ts';
+import { checkOwner, claimKey, ownerOf } from '../rules/key-parts.ts';
+import { deep, expose, listOf, newRecord, type Untyped } from './context.ts';
+import { charge, compared, follows, surcharge } from './meter.ts';
 import { running, runningOperation } from './run.ts';
 import { seal, shapeIn } from './types.ts';
 import { binaryJsonOf, type CheckedShape, copyOut, jsonOf, storedIn } from './values.ts';
@@ -18,6 +21,9 @@ const PAGE_DEFAULT = 100;
 const PAGE_MAX = 1_000;
 /** For searching and copying the pages of an index. */
 const INDEX_STEPS = 256;
+/** For finding a part in its key, and for the hashes of a key whose parts are ambiguous. */
+const PART_STEPS = 16;
+const OWNER_STEPS = 256;
 
 const stored = entry(binaryStoredValue, (key: string) => key);
 
@@ -64,11 +70,23 @@ function pathOf({ path }: Parts, parts: readonly unknown[]): string {
   return key;
 }
 
-function keyOf(declared: Declared, parts: readonly unknown[]): string {
-  const key = escapeKey(pathOf(declared, parts));
+interface Key {
+  readonly key: string;
+  /** Set if other parts could make the same key. */
+  readonly owner: Hash | null;
+}
+
+function keyOf(declared: Declared, parts: readonly unknown[]): Key {
+  const path = pathOf(declared, parts);
+  const key = escapeKey(path);
   assert(key.length <= KEY_LENGTH_MAX, `a key of more than ${KEY_LENGTH_MAX} characters`);
   if (!hasForm(key, declared.form)) throw new Error(`the key ${key} is not of the form ${declared.form}`);
-  return key;
+  if (parts.length < 2 || !follows(KEY_PARTS_KEPT)) return { key, owner: null };
+  const texts = parts.filter(part => Object(part) !== part).map(part => String(compared(part)).toWellFormed());
+  charge(PART_STEPS * texts.length);
+  const owner = ownerOf(declared.form, path, texts);
+  if (owner !== null) charge(OWNER_STEPS);
+  return { key, owner };
 }
 
 /** The type of an entry's values after so many of its migrations. */
@@ -99,14 +117,18 @@ export function tryDeclared({ entry, migrations }: Untyped, at: number | null, i
 
 function get(this: unknown, _state: unknown, ...parts: unknown[]): unknown {
   const declared = declaredAs(this);
-  const found = stored.get(running().view.state, keyOf(declared, parts));
+  const { state } = running().view;
+  const { key, owner } = keyOf(declared, parts);
+  if (owner !== null) checkOwner(state, key, owner);
+  const found = stored.get(state, key);
   return found && valueIn(declared, found);
 }
 
 function set(this: unknown, _state: unknown, value: unknown, ...parts: unknown[]): void {
   const { state } = runningOperation();
   const declared = declaredAs(this);
-  const key = keyOf(declared, parts);
+  const { key, owner } = keyOf(declared, parts);
+  if (owner !== null) claimKey(state, key, owner, value !== null);
   const next =
     value === null ? null : { migrations: declared.migrations.length, value: binaryJsonOf(declared.shape, value) };
   if (declared.isListed && (state.get(key) === null) !== (next === null)) {
@@ -119,6 +141,10 @@ function set(this: unknown, _state: unknown, value: unknown, ...parts: unknown[]
   stored.set(state, next, key);
 }
 
+/** Escaping is slow, and what follows the length of the longest key changes no comparison with a key. */
+const boundOf = (text: string): string =>
+  escapeKey(typeof text === 'string' ? text.slice(0, KEY_LENGTH_MAX + 1).toWellFormed() : text);
+
 function list(this: unknown, _state: unknown, request: unknown = null): unknown {
   const { state } = running().view;
   const declared = declaredAs(this);
@@ -126,12 +152,13 @@ function list(this: unknown, _state: unknown, request: unknown = null): unknown 
   const given = copyOut(request) ?? {};
   const limit = given.limit ?? PAGE_DEFAULT;
   assert(Number.isInteger(limit) && limit >= 1 && limit <= PAGE_MAX, `a page has 1 to ${PAGE_MAX} items`);
-  const wanted = escapeKey(given.prefix ?? '');
+  const wanted = boundOf(given.prefix ?? '');
   // A space sorts before every character of a key.
-  const after = typeof given.cursor === 'string' ? `${escapeKey(given.cursor)} ` : '';
+  const after = typeof given.cursor === 'string' ? `${boundOf(given.cursor)} ` : '';
   const prefix = prefixOf(declared.form);
   const keys: string[] = [];
   charge(INDEX_STEPS);
+  surcharge(wanted.length + after.length);
   for (const key of new KeyIndex(state, prefix).from(compareText(after, wanted) > 0 ? after : wanted))
     if (!key.startsWith(wanted) || keys.push(key) > limit) break;
   const items = keys.slice(0, limit).map(key =>
@@ -147,7 +174,12 @@ function path(this: unknown, ...parts: unknown[]): string {
   return pathOf(partsIn(this), parts);
 }
 
-seal(Entry, { get: expose(deep(get)), set: expose(deep(set)), list: expose(deep(list)), path: expose(path) });
+seal(Entry, 'an entry', {
+  get: expose(deep(get)),
+  set: expose(deep(set)),
+  list: expose(deep(list)),
+  path: expose(path),
+});
 
 const creating = (isListed: boolean): object =>
   expose((type, path) => new Entry({ shape: shapeIn(type), path, isListed }));

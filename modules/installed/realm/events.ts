@@ -1,9 +1,9 @@
 /** The events of a bundle. Each has exactly its declared attributes, so that exports and subscribers can rely on them. */
 import { ATTRIBUTE_FORMS } from '../rules/attributes.ts';
 import { signedKind } from '../rules/signers.ts';
-import { expose, type Untyped } from './intrinsics.ts';
-import { charge, compared } from './meter.ts';
-import { running, runningOperation } from './run.ts';
+import { expose, type Untyped } from './context.ts';
+import { charge, compared, scanned } from './meter.ts';
+import { isPassedOn, running, runningOperation } from './run.ts';
 
 /** For each attribute: it is hashed, stored and indexed. */
 const ATTRIBUTE_STEPS = 64;
@@ -23,7 +23,9 @@ export const emit: object = expose((kind: unknown, given: Untyped) => {
       throw new Error(`the attribute ${attribute} of ${kind} must be a string with a valid ${type}`);
     attributes[attribute] = value;
   }
-  const unknown = Object.keys(given).find(attribute => !Object.hasOwn(declared, attribute));
+  const unknown = Object.keys(scanned(given)).find(
+    attribute => !Object.hasOwn(declared, attribute) && !isPassedOn(attribute),
+  );
   if (unknown !== undefined) throw new Error(`${kind} has no attribute ${unknown}`);
   runningOperation().emit(kind, attributes);
 });

@@ -3,10 +3,11 @@
  * stack traces. Where the probes go, and what they count, is part of the rules.
  */
 import type { AnyNode, Function as FunctionNode, Identifier, Literal } from 'acorn';
+import { refuseAll, type SourceFile } from '../bundle/format.ts';
 import { GLOBALS } from './intrinsics.ts';
-import { choicesIn, RESERVED } from './language.ts';
+import { RESERVED } from './language.ts';
 import { FRAME_SIZE, gapSteps, OBJECT_STEPS } from './meter.ts';
-import { parseFile } from './parse.ts';
+import { parseFile, problemLines } from './parse.ts';
 import { assignedBy, childrenOf, declaredBy, isFunction, lineOf, type NodeOf, ownNodesOf, restsOf } from './syntax.ts';
 
 interface Import {
@@ -26,12 +27,11 @@ export interface Instrumented {
 }
 
 const PROBES = RESERVED;
-const PATTERN = `${RESERVED}pattern`;
 const IMPORTS = `${RESERVED}imports`;
 const ENTERED = `${RESERVED}entered`;
 const DEFAULT = `${RESERVED}default`;
 const GIVEN = `${RESERVED}globals`;
-export const PARAMETERS: readonly string[] = [PROBES, PATTERN, GIVEN];
+export const PARAMETERS: readonly string[] = [PROBES, GIVEN];
 /** They outlive a run, so they must be constants. */
 const BIND_GLOBALS = `const { ${Object.keys(GLOBALS).join(', ')} } = ${GIVEN};`;
 
@@ -57,6 +57,8 @@ function chargeForRests(patterns: readonly AnyNode[]): string {
 const rightProbeOf = ({ operator }: { readonly operator: string }): string =>
   /<<|>>/.test(operator) ? 'shift' : 'primitive';
 
+const isLongText = ({ value }: Literal): boolean => typeof value === 'string' && value.length > 256;
+
 const nameOf = (node: Identifier | Literal): string => (node.type === 'Identifier' ? node.name : String(node.value));
 
 /** Null for `import * as`. */
@@ -68,6 +70,8 @@ function importedName(specifier: NodeOf<'ImportDeclaration'>['specifiers'][numbe
 class Instrumenter {
   readonly #source: string;
   readonly #assigned = new Set<AnyNode>();
+  /** Those of them that are read, and converted to a number. */
+  readonly #updated = new Set<AnyNode>();
   readonly #imports: Import[] = [];
   readonly #bindings: string[] = [];
   readonly #exports = new Map<string, string>();
@@ -128,7 +132,7 @@ class Instrumenter {
         return this.#link(node);
       case 'Literal':
         if (node.regex === undefined) return this.#splice(node);
-        return `${PATTERN}(${JSON.stringify(node.regex.pattern)}, ${choicesIn(node.regex)})`;
+        return `${PROBES}.patternOf(${JSON.stringify(node.regex.pattern)})`;
       case 'TemplateLiteral': {
         const part = (child: AnyNode) =>
           child.type === 'TemplateElement' ? this.#splice(child) : this.#probed('primitive', child);
@@ -138,7 +142,15 @@ class Instrumenter {
         return this.#binary(node);
       case 'AssignmentExpression':
         if (/^(&&|\|\||\?\?)?=$/.test(node.operator)) return this.#splice(node);
-        return `${PROBES}.primitive(${PROBES}.sized(${this.#operands(node, null, rightProbeOf(node))}))`;
+        return this.#update(
+          node,
+          () => `${PROBES}.primitive(${PROBES}.sized(${this.#operands(node, null, rightProbeOf(node))}))`,
+        );
+      case 'UpdateExpression':
+        return this.#update(node, () => this.#splice(node));
+      case 'ObjectPattern':
+        if (node.properties.at(-1)?.type !== 'RestElement') return this.#splice(node);
+        return `{ [${PROBES}.SCAN]: {} = 0, ${this.#splice(node).slice(1)}`;
       case 'UnaryExpression':
         return /^[-+~]$/.test(node.operator)
           ? this.#splice(node, child => this.#probed('primitive', child))
@@ -193,6 +205,17 @@ class Instrumenter {
     return code;
   }
 
+  /** Charges for the former value of what is updated. That of `+=` is part of its result. */
+  #update(node: NodeOf<'AssignmentExpression' | 'UpdateExpression'>, rewrite: () => string): string {
+    const [target] = assignedBy(node);
+    if (node.operator === '+=') return rewrite();
+    this.#updated.add(target!);
+    if (target!.type !== 'Identifier') return rewrite();
+    const held = `${PROBES}.held(${PROBES}.operand(${target!.name}), ${rewrite()}).value`;
+    // A line that begins with a bracket does not continue one that ends in `++`, and that has to stay so.
+    return node.type === 'UpdateExpression' && !node.prefix ? `${held}++` : held;
+  }
+
   #operands(
     node: NodeOf<'BinaryExpression' | 'AssignmentExpression'>,
     left: string | null,
@@ -207,20 +230,22 @@ class Instrumenter {
   #binary(node: NodeOf<'BinaryExpression'>): string {
     const { operator, left, right } = node;
     if (operator === 'instanceof') return this.#splice(node);
-    if (operator === 'in') return this.#operands(node, 'key', null);
+    const lines = this.#source.slice(left.end, right.start).replace(/[^\n]/g, '');
+    if (operator === 'in') return `${PROBES}.has(${this.#probed('key', left)},${lines} (${this.#rewrite(right)}))`;
     if (/^[=!]==?$/.test(operator))
-      return right.type === 'Literal' ? this.#splice(node) : this.#operands(node, null, 'compared');
-    if (operator === '**') {
-      const lines = this.#source.slice(left.end, right.start).replace(/[^\n]/g, '');
-      return `${PROBES}.power((${this.#rewrite(left)}),${lines} (${this.#rewrite(right)}))`;
-    }
+      return this.#operands(node, null, right.type !== 'Literal' ? 'compared' : isLongText(right) ? 'operand' : null);
+    if (/^[<>]=?$/.test(operator)) return this.#operands(node, 'left', 'right');
+    if (operator === '**') return `${PROBES}.power((${this.#rewrite(left)}),${lines} (${this.#rewrite(right)}))`;
     return `${PROBES}.sized(${this.#operands(node, 'primitive', rightProbeOf(node))})`;
   }
 
   #member(node: NodeOf<'MemberExpression'>): string {
-    if (!node.computed) return this.#splice(node);
+    const converted = (code: string): string => (this.#updated.has(node) ? `${PROBES}.converting((${code}))` : code);
+    if (!node.computed) return this.#around(node, node.object, converted);
     if (this.#assigned.has(node))
-      return this.#splice(node, child => this.#probed(child === node.object ? 'target' : 'slot', child));
+      return this.#splice(node, child =>
+        child === node.object ? converted(this.#probed('target', child)) : this.#probed('slot', child),
+      );
     return this.#around(node, node.property, code => `${PROBES}.key((${code}))`);
   }
 
@@ -282,7 +307,8 @@ class Instrumenter {
 }
 
 /** Throws MODULE_INVALID, with the line, for code that a module cannot use. */
-export function instrument(path: string, source: string): Instrumented {
-  const { program, names } = parseFile(path, source);
-  return new Instrumenter(source).run(program, names);
+export function instrument(file: SourceFile): Instrumented {
+  const { program, names, refused } = parseFile(file);
+  refuseAll(problemLines(file, refused));
+  return new Instrumenter(file.source).run(program, names);
 }

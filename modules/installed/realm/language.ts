@@ -2,6 +2,7 @@
 import type { AnyNode, Identifier, Literal } from 'acorn';
 import { CONSTRUCTORS } from './intrinsics.ts';
 import { BIGINT_BITS_MAX } from './meter.ts';
+import { partsOf } from './patterns.ts';
 import { assignedBy, restsOf } from './syntax.ts';
 
 /** The names that the instrumented code adds begin with it. */
@@ -13,7 +14,7 @@ export const GLOBAL_VARIABLE =
 const CLASSES = 'classes and `this`: use functions and plain objects';
 
 /** Anything else is refused, also what a later version of JavaScript adds. */
-const ALLOWED: ReadonlySet<string> = new Set(
+export const ALLOWED: ReadonlySet<string> = new Set(
   `Program ImportDeclaration ImportSpecifier ImportDefaultSpecifier ImportNamespaceSpecifier ExportNamedDeclaration
    ExportDefaultDeclaration ExportSpecifier VariableDeclaration VariableDeclarator FunctionDeclaration BlockStatement
    ExpressionStatement EmptyStatement IfStatement SwitchStatement SwitchCase ReturnStatement ThrowStatement ForStatement
@@ -23,6 +24,8 @@ const ALLOWED: ReadonlySet<string> = new Set(
    UpdateExpression BinaryExpression LogicalExpression AssignmentExpression ConditionalExpression SequenceExpression
    ObjectPattern ArrayPattern AssignmentPattern RestElement`.split(/\s+/),
 );
+
+export const isAllowed = (node: AnyNode): boolean => ALLOWED.has(node.type);
 
 const REASONS: Readonly<Record<string, string>> = {
   AwaitExpression: ASYNC,
@@ -35,18 +38,6 @@ const REASONS: Readonly<Record<string, string>> = {
   ExportAllDeclaration: '`export *`: name what is exported',
 };
 
-/** A class or a character, and how often it stands. */
-const ATOM =
-  /(?:\[(?:[^\]\\]|\\[^a-zA-Z]|\\[dwnt])+\]|\\[^a-zA-Z\d]|\\[dw]|[^\\[\](){}|?*+^$])(?:([?*+]|\{\d+,\d*\})|\{\d+\})?/gy;
-
-/** How many parts of a pattern can match more than one length. Null if its time cannot be bounded by that. */
-export function choicesIn({ pattern, flags }: NonNullable<Literal['regex']>): number | null {
-  if (flags !== '' || !pattern.startsWith('^') || !pattern.endsWith('$')) return null;
-  const atoms = [...pattern.slice(1, -1).matchAll(ATOM)];
-  const isWhole = atoms.map(([text]) => text).join('') === pattern.slice(1, -1);
-  return isWhole ? atoms.filter(([, repetition]) => repetition !== undefined).length : null;
-}
-
 const isNull = (node: AnyNode): boolean => node.type === 'Literal' && node.raw === 'null';
 
 const isLength = (node: AnyNode): boolean =>
@@ -58,13 +49,13 @@ const isRefusal = (node: AnyNode): boolean =>
 function literalReason({ regex, value }: Literal): string | null {
   if (typeof value === 'bigint' && value >> BigInt(BIGINT_BITS_MAX) > 0n)
     return `an integer of more than ${BIGINT_BITS_MAX} bits`;
-  if (regex === undefined || choicesIn(regex) !== null) return null;
+  if (regex === undefined || (regex.flags === '' && partsOf(regex.pattern) !== null)) return null;
   return 'this regular expression: it must be like /^[A-Z]{2}-\\d+$/, from ^ to $, without groups, | or flags';
 }
 
 /** Returns what is refused about a node, to complete "a module cannot use …"; null if nothing. */
 export function refusalOf(node: AnyNode, parent: AnyNode | null): string | null {
-  if (!ALLOWED.has(node.type)) return REASONS[node.type] ?? `this syntax (${node.type})`;
+  if (!isAllowed(node)) return REASONS[node.type] ?? `this syntax (${node.type})`;
   if (('async' in node && node.async) || ('await' in node && node.await)) return ASYNC;
   if ('generator' in node && node.generator) return 'generators: return a list';
   if (assignedBy(node).some(isLength)) return 'an assignment to `length`: use splice';

@@ -2,6 +2,7 @@
 import type { InstalledModule } from '../../../ledger/module/installed.ts';
 import { Mismatch } from '../../../ledger/module/json.ts';
 import { type Context, done, type Outcome, refuse } from '../../../ledger/module/operation.ts';
+import { MODULES_INSTALLED, OPERATIONS_NUMBERED, RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { AccessLimitError } from '../../../ledger/state/meter.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { assert } from '../../../ledger/types/assert.ts';
@@ -11,12 +12,12 @@ import type { JsonRecord, JsonValue } from '../../../ledger/types/json-value.ts'
 import { hashOf, invalidModule, readBundle } from '../bundle/format.ts';
 import type { Attempt, Declarations, Example } from '../rules/declarations.ts';
 import { sign, signersIn } from '../rules/signers.ts';
+import { listOf, newRecord, type Untyped } from './context.ts';
 import { CALL_REFUSALS } from './contract.ts';
 import { describe } from './describe.ts';
 import { tryDeclared } from './entries.ts';
 import { emit } from './events.ts';
 import { examplesOf } from './examples.ts';
-import { listOf, newRecord, type Untyped } from './intrinsics.ts';
 import { link } from './link.ts';
 import { begin, STATE, type View, withModule } from './run.ts';
 import { shapeIn } from './types.ts';
@@ -27,6 +28,9 @@ const DECLARATIONS_WEIGHT_MAX = 5_000;
 /** A node serves nobody else while it answers a query. */
 const QUERY_WEIGHT_MAX = 50_000;
 
+/** What version 8 has added to the context, and to a disclosure. */
+const ADDED_FIELDS: readonly string[] = ['operationIndex', 'versionId'];
+
 export interface QueryFailure {
   readonly code: 'INVALID_PARAMS' | 'TOO_MUCH_WORK' | 'MODULE_FAILED';
   readonly message: string;
@@ -36,6 +40,8 @@ export interface LoadedModule extends InstalledModule {
   readonly hash: Hash;
   readonly bundle: string;
   readonly declarations: Declarations;
+  /** Under an earlier version, a field that it names would be `undefined`. */
+  readonly rulesVersionMin: number;
   /** `name` must be one of its queries. */
   query(
     view: Omit<View, 'state'> & { readonly state: StateReader },
@@ -48,10 +54,15 @@ export interface LoadedModule extends InstalledModule {
 
 const NO_STATE: StateReader = { get: () => null };
 
-function limited(state: StateReader, weightMax: number): Overlay {
-  const overlay = new Overlay(state);
-  overlay.meter.startOperations(null, weightMax);
-  return overlay;
+/** What is no part of a block follows the newest rules. */
+function limited(
+  given: StateReader,
+  weightMax: number,
+  rulesVersion = RULES_VERSION_MAX,
+): Pick<Context, 'state' | 'rulesVersion'> {
+  const state = new Overlay(given);
+  state.meter.startOperations(null, weightMax);
+  return { state, rulesVersion };
 }
 
 function viewIn({ chainId, time, height }: View): Record<string, unknown> {
@@ -74,6 +85,7 @@ function contextIn(context: Context): object {
   const given = viewIn(context);
   given.sender = sender;
   given.transaction = context.transaction;
+  if (context.rulesVersion >= OPERATIONS_NUMBERED) given.operationIndex = context.operationIndex;
   given.emit = emit;
   return given;
 }
@@ -100,7 +112,10 @@ function outcomeOf(returned: Untyped, { refusals }: Declarations): Outcome {
 function declarationsOf(evaluate: () => void, imported: ReadonlySet<string>): Declarations {
   const called = Object.assign({}, ...[...imported].map(name => CALL_REFUSALS[name]));
   try {
-    return withModule(evaluate, limited(NO_STATE, DECLARATIONS_WEIGHT_MAX), module => describe(module, called));
+    // A bundle that could be loaded once must always be.
+    return withModule(evaluate, limited(NO_STATE, DECLARATIONS_WEIGHT_MAX, MODULES_INSTALLED), module =>
+      describe(module, called),
+    );
   } catch (error) {
     if (error instanceof FaultError) throw error;
     const { message } = error as Error;
@@ -114,21 +129,22 @@ function declarationsOf(evaluate: () => void, imported: ReadonlySet<string>): De
 export function loadBundle(bundle: string): LoadedModule {
   const { evaluate, imported } = link(readBundle(bundle));
   const declarations = declarationsOf(evaluate, imported);
+  const unnamed = ADDED_FIELDS.filter(name => !bundle.includes(name));
   const places = new Map(declarations.operations.map(({ kind }, at) => [kind, at]));
 
   function apply(context: Context, kind: string, json: JsonRecord): Outcome {
     const at = places.get(kind);
     if (at === undefined) return refuse('NO_SUCH_OPERATION', kind);
-    return withModule(evaluate, context.state, module => {
+    return withModule(evaluate, context, module => {
       const { schema, signers, apply } = module.operations[at];
       const payload = parsed(schema, json);
       if (!payload.ok) return refuse('BAD_PAYLOAD', payload.error.pointer);
-      const run = begin({ declarations, view: context, operation: context, module });
+      const run = begin({ declarations, view: context, operation: context, module, unnamed });
       if (signers !== undefined) {
         const wanted = signers(contextIn(context), sentIn(shapeIn(schema), json));
         if (run.refusal !== null || wanted?.ok === false) return run.refusal ?? outcomeOf(wanted, declarations);
         const signed = sign(context, kind, jsonOf(shapeIn(schema), payload.value), signersIn(copyOut(wanted)));
-        if (!signed.ok || signed.missing > 0) return signed;
+        if (!signed.ok || !signed.isDue) return signed;
       }
       const returned = apply(contextIn(context), payload.value);
       return run.refusal ?? outcomeOf(returned, declarations);
@@ -136,13 +152,13 @@ export function loadBundle(bundle: string): LoadedModule {
   }
 
   const query: LoadedModule['query'] = (given, name, json) => {
-    const view = { ...given, state: limited(given.state, QUERY_WEIGHT_MAX) };
+    const view = { ...given, ...limited(given.state, QUERY_WEIGHT_MAX) };
     try {
-      return withModule(evaluate, view.state, module => {
+      return withModule(evaluate, view, module => {
         const { params, result, answer } = module.queries[declarations.queries.findIndex(each => each.name === name)];
         const input = parsed(params, json);
         if (!input.ok) return err({ code: 'INVALID_PARAMS', message: input.error.message });
-        begin({ declarations, view, operation: null, module });
+        begin({ declarations, view, operation: null, module, unnamed });
         return ok(jsonOf(shapeIn(result), answer(viewIn(view), input.value)));
       });
     } catch (error) {
@@ -154,9 +170,9 @@ export function loadBundle(bundle: string): LoadedModule {
   };
 
   const attempt: Attempt = (form, migration, input) => {
-    const state = limited(NO_STATE, 2 * DECLARATIONS_WEIGHT_MAX);
+    const limits = limited(NO_STATE, 2 * DECLARATIONS_WEIGHT_MAX);
     try {
-      return ok(withModule(evaluate, state, module => tryDeclared(module.state[form], migration, input)));
+      return ok(withModule(evaluate, limits, module => tryDeclared(module.state[form], migration, input)));
     } catch (error) {
       if (error instanceof FaultError) throw error;
       return err(error instanceof AccessLimitError ? 'it needs too much work' : (error as Error).message);
@@ -166,5 +182,8 @@ export function loadBundle(bundle: string): LoadedModule {
   let known: readonly Example[] | undefined;
   const examples = (): readonly Example[] => (known ??= examplesOf(declarations, attempt));
 
-  return { hash: hashOf(bundle), bundle, declarations, apply, query, attempt, examples };
+  const isLater = bundle.includes('operationIndex') || (imported.has('disclosed') && bundle.includes('versionId'));
+  const rulesVersionMin = isLater ? OPERATIONS_NUMBERED : MODULES_INSTALLED;
+
+  return { hash: hashOf(bundle), bundle, declarations, rulesVersionMin, apply, query, attempt, examples };
 }

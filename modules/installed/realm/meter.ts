@@ -2,6 +2,7 @@
  * Counts the work, memory and stack of a bundle, in steps that follow from its source alone. Every number here is part
  * of the rules. A run is synchronous and never inside another, so there is one count for the whole process.
  */
+import { REALM_TIME_BOUNDED } from '../../../ledger/rules-version.ts';
 import { AccessLimitError, type Meter } from '../../../ledger/state/meter.ts';
 
 /** A step is about one node of the syntax tree, or eight bytes of memory. */
@@ -10,6 +11,11 @@ const CHARACTERS_PER_STEP = 8;
 /** For creating an object, a list or a function, and for calling a function of the ledger. */
 export const OBJECT_STEPS = 8;
 const BIGINT_STEPS = 4;
+/** A larger one can be written as digits wherever it is used, which takes quadratic time. */
+const SMALL_BIGINT_MAX = 2n ** 256n;
+const LARGE_BIGINT_STEPS = 64;
+/** For each character of a text that is compared with a bigint. */
+const DIGIT_STEPS = 4;
 
 /** Of a text, a list or bytes that one step of the code creates or goes through. */
 const LENGTH_MAX = 2 ** 20;
@@ -22,18 +28,25 @@ export const FRAME_SIZE = 32;
 const STACK_MAX = 16_000;
 
 let meter: Meter;
+let rulesVersion = 0;
 let steps = 0;
 let stack = 0;
-/** The objects of assignments whose keys are being evaluated. */
+let longNames = 0;
+/** The objects of assignments whose keys are being evaluated, and the left sides of comparisons. */
 const targets: unknown[] = [];
 
 /** An exception ends a run at any point, so this resets everything. */
-export function startCounting(on: Meter): void {
+export function startCounting(on: Meter, version: number): void {
   meter = on;
+  rulesVersion = version;
+  longNames = 0;
   steps = 0;
   stack = 0;
   targets.length = 0;
 }
+
+/** Whether the rules of this run have a change of `rules-version.ts`. */
+export const follows = (change: number): boolean => rulesVersion >= change;
 
 export function charge(count: number): void {
   steps += count;
@@ -41,6 +54,11 @@ export function charge(count: number): void {
   const weight = Math.floor(steps / STEPS_PER_WEIGHT);
   steps -= weight * STEPS_PER_WEIGHT;
   meter.weighExtra(weight);
+}
+
+/** For work that version 7 does not count. */
+export function surcharge(count: number): void {
+  if (follows(REALM_TIME_BOUNDED)) charge(count);
 }
 
 /** Returns a length that the code asks for, as a number of items. */
@@ -55,7 +73,10 @@ export const chargeText = (length: number): void => charge(Math.floor(length / C
 /** Charges a text by its length, for what has to compare or hash it. */
 export function compared<T>(value: T): T {
   if (typeof value === 'string') chargeText(value.length);
-  else if (typeof value === 'bigint') charge(BIGINT_STEPS);
+  else if (typeof value === 'bigint') {
+    charge(BIGINT_STEPS);
+    if (value > SMALL_BIGINT_MAX || value < -SMALL_BIGINT_MAX) surcharge(LARGE_BIGINT_STEPS);
+  }
   return value;
 }
 
@@ -65,6 +86,23 @@ export function primitive<T>(value: T): T {
     throw new TypeError('a list, an object or a function is used as a number or a text');
   return compared(value);
 }
+
+/** Like {@link primitive}, at the places where version 7 converts a value to a number without counting that. */
+export const operand = <T>(value: T): T =>
+  follows(REALM_TIME_BOUNDED) && typeof value !== 'bigint' ? primitive(value) : value;
+
+/** Only a proxy sees both what an assignment reads and what it writes, in a pattern too. */
+const CONVERTING: ProxyHandler<Record<PropertyKey, unknown>> = {
+  get: (object, name) => operand(object[name]),
+  set(object, name, value) {
+    object[name] = operand(value);
+    return true;
+  },
+};
+
+/** For the object of an assignment that converts to a number. */
+const converting = (object: unknown): unknown =>
+  follows(REALM_TIME_BOUNDED) && Object(object) === object ? new Proxy(object as never, CONVERTING) : object;
 
 export function sized<T>(value: T): T {
   const isTooLarge =
@@ -104,9 +142,15 @@ export function gapSteps(name: unknown): number {
   return index > 0 ? Math.floor(Math.min(index, GAP_MAX)) : 0;
 }
 
+/** Looking for the fields of a list goes through its holes too. */
+export function scanned<T>(object: T): T {
+  if (Array.isArray(object)) surcharge(object.length);
+  return object;
+}
+
 /** Returns the names of the fields of an object, and charges for going through them. */
 export function namesIn(object: object): string[] {
-  const names = Object.keys(object);
+  const names = Object.keys(scanned(object));
   let gap = 0;
   for (const name of names) gap = Math.max(gap, gapSteps(name));
   charge(2 * OBJECT_STEPS * bounded(names.length) + gap);
@@ -118,10 +162,20 @@ export function copied<T>(value: T): T {
   return value;
 }
 
+/** V8 hashes a longer text by its length alone. */
+export const HASHED_LENGTH_MAX = 16_383;
+
+/** For the name of a field. A long one may be compared with each other long one. */
+export function named<T>(name: T): T {
+  if (typeof name === 'string' && name.length > HASHED_LENGTH_MAX && follows(REALM_TIME_BOUNDED))
+    chargeText(name.length * longNames++);
+  return primitive(name);
+}
+
 /** The constructors of lists and bytes allocate without being counted. */
 function key(name: unknown): unknown {
   if (name === 'constructor') throw new TypeError('"constructor" cannot be a key of an object: use a Map');
-  return primitive(name);
+  return named(name);
 }
 
 /** For a key that may be new in an object. */
@@ -142,6 +196,9 @@ function power(base: unknown, exponent: unknown): number | bigint {
   return typeof base === 'bigint' ? result : Number(result);
 }
 
+/** A pattern with a rest reads this key, which lets a list charge for its holes. */
+export const SCAN: unique symbol = Symbol();
+
 /** What the instrumented code of a bundle calls. */
 export const probes = {
   enter,
@@ -154,6 +211,20 @@ export const probes = {
   key,
   field,
   power,
+  operand,
+  converting,
+  SCAN,
+  held: (_before: unknown, value: unknown): { value: unknown } => ({ value }),
+  left(value: unknown): unknown {
+    targets.push(value);
+    return primitive(value);
+  },
+  right(value: unknown): unknown {
+    const left = targets.pop();
+    if (typeof left === 'bigint' && typeof value === 'string') surcharge(DIGIT_STEPS * value.length);
+    if (typeof left === 'string' && typeof value === 'bigint') surcharge(DIGIT_STEPS * left.length);
+    return primitive(value);
+  },
   /** Begins an iteration of a loop in the function that has `entered`. */
   repeat(count: number, entered: number): void {
     stack = entered;
@@ -170,9 +241,9 @@ export const probes = {
       throw new AccessLimitError();
     return primitive(count);
   },
-  target<T>(object: T): T {
+  target(object: unknown): unknown {
     targets.push(object);
-    return object;
+    return ArrayBuffer.isView(object) ? converting(object) : object;
   },
   /** A list that grew by more than one item would allocate without being counted. */
   slot(name: unknown): unknown {

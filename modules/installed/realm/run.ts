@@ -1,11 +1,12 @@
 /** The one run of a bundle that is under way, for the functions of the contract that it calls. */
-import type { Context, ModuleState, Refusal } from '../../../ledger/module/operation.ts';
+import type { Context, Refusal } from '../../../ledger/module/operation.ts';
+import { OPERATIONS_NUMBERED } from '../../../ledger/rules-version.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Declarations } from '../rules/declarations.ts';
-import { constant, expose, type Untyped } from './intrinsics.ts';
-import { startCounting } from './meter.ts';
+import { constant, expose, type Untyped } from './context.ts';
+import { follows, startCounting } from './meter.ts';
 
 /** What a query is given. */
 export type View = Pick<Context, 'chainId' | 'state' | 'time' | 'height'>;
@@ -17,6 +18,8 @@ export interface Run {
   readonly operation: Context | null;
   /** What this run has given to `ledgerModule`. */
   readonly module: Untyped;
+  /** The fields that version 8 has added to what it is given, and that its source never names. */
+  readonly unnamed: readonly string[];
   /** Of a payment. It stands whatever the operation returns. */
   refusal: Refusal | null;
 }
@@ -36,6 +39,10 @@ export function runningOperation(): Context {
   assert(operation !== null, 'a query cannot change anything');
   return operation;
 }
+
+/** A bundle may store or emit all that it is given, in a type that was written before that had this field. */
+export const isPassedOn = (name: string): boolean =>
+  follows(OPERATIONS_NUMBERED) && current?.unnamed.includes(name) === true;
 
 function checkName(claimed: string, own: unknown): void {
   assert(
@@ -86,9 +93,13 @@ export const FILE_SCHEME = 'bundle:';
  * Evaluates the files of a bundle anew, so that nothing is left of an earlier run, and calls `use` with its module.
  * Their work counts on the meter of `state`.
  */
-export function withModule<T>(evaluate: () => void, state: ModuleState, use: (module: Untyped) => T): T {
+export function withModule<T>(
+  evaluate: () => void,
+  { state, rulesVersion }: Pick<Context, 'state' | 'rulesVersion'>,
+  use: (module: Untyped) => T,
+): T {
   assert(state instanceof Overlay, 'a module runs only under a meter');
-  startCounting(state.meter);
+  startCounting(state.meter, rulesVersion);
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = TRACE_FRAMES;
   declared = [];
@@ -114,6 +125,7 @@ export function begin(run: Omit<Run, 'refusal'>): Run {
     view: run.view,
     operation: run.operation,
     module: run.module,
+    unnamed: run.unnamed,
     refusal: null,
   };
   return current;

@@ -1,6 +1,7 @@
 /** Questions about the syntax tree of a file. */
 import type { AnyNode, Function as FunctionNode, Identifier } from 'acorn';
 
+export type { AnyNode };
 export type NodeOf<T extends AnyNode['type']> = Extract<AnyNode, { readonly type: T }>;
 
 const isNode = (value: unknown): value is AnyNode => typeof (value as AnyNode | null)?.type === 'string';
@@ -12,6 +13,8 @@ export const childrenOf = (node: AnyNode): AnyNode[] =>
     : [...new Set(Object.values(node).flat().filter(isNode))].sort((a, b) => a.start - b.start);
 
 export const isFunction = (node: AnyNode): node is AnyNode & FunctionNode => node.type.includes('Function');
+
+export const nodesOf = (node: AnyNode): AnyNode[] => [node, ...childrenOf(node).flatMap(nodesOf)];
 
 /** The nodes below one, without those inside the functions there. */
 export const ownNodesOf = (node: AnyNode): AnyNode[] =>

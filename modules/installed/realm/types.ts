@@ -8,7 +8,8 @@ import { assert } from '../../../ledger/types/assert.ts';
 import { bool, type Codec } from '../../../ledger/types/codec.ts';
 import { hash, height, memberId, timestamp } from '../../../ledger/types/ids.ts';
 import { shapeOf } from '../../../ledger/types/shape.ts';
-import { expose, type Untyped } from './intrinsics.ts';
+import { defineAbsent, type Owner } from './absent.ts';
+import { expose, type Untyped } from './context.ts';
 import { namesIn } from './meter.ts';
 import { type CheckedShape, copyOut } from './values.ts';
 
@@ -32,12 +33,13 @@ class Type {
 }
 
 /** A handle must not lead to the prototypes of the host. */
-export function seal({ prototype }: { readonly prototype: object }, methods: object = {}): void {
+export function seal({ prototype }: { readonly prototype: object }, owner: Owner, methods: object = {}): void {
   Reflect.deleteProperty(prototype, 'constructor');
+  defineAbsent(prototype, owner);
   Object.freeze(Object.assign(Object.setPrototypeOf(prototype, null), methods));
 }
 
-seal(Type);
+seal(Type, 'a type');
 
 export const { isType, shapeIn } = Type;
 

@@ -8,8 +8,9 @@ import { assert } from '../../../ledger/types/assert.ts';
 import { allocatePooled, type Bytes } from '../../../ledger/types/bytes.ts';
 import { type JsonValue, NESTING_MAX } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
-import { listOf, newRecord, RealmBytes, type Untyped } from './intrinsics.ts';
-import { bounded, charge, compared } from './meter.ts';
+import { listOf, newRecord, RealmBytes, type Untyped } from './context.ts';
+import { bounded, charge, compared, surcharge } from './meter.ts';
+import { isPassedOn } from './run.ts';
 
 /** For each part of a value: it is also converted, checked, and encoded or decoded. */
 const PART_STEPS = 16;
@@ -70,12 +71,17 @@ function counted<T>(part: T): T {
   return part;
 }
 
+function checkedLeaf(shape: Shape, json: unknown): unknown {
+  if (shape.type === 'oneOf') surcharge(shape.values.length >> 2);
+  return leafOf(shape, json);
+}
+
 /** Builds values of the realm from JSON that was checked when it was stored. */
 const STORED: Builder = {
   record: () => counted(newRecord()),
   list: items => counted(listOf(items)),
   none: () => counted(null),
-  leaf: (shape, json) => copyIn(leafOf(shape, json)),
+  leaf: (shape, json) => copyIn(checkedLeaf(shape, json)),
 };
 
 const SENT: Builder = {
@@ -91,11 +97,12 @@ const SENT: Builder = {
 const jsonBuilder = (convert: typeof leafToJson): Builder => ({
   record: () => counted({}),
   list: counted,
+  skips: isPassedOn,
   none: () => counted(null),
   leaf(shape, value) {
     if (shape.type === 'bigUint' && typeof value !== 'bigint') mustBe('a bigint, such as 5n');
     const json = convert(copyOut(value), shape);
-    const read = leafOf(shape, json);
+    const read = checkedLeaf(shape, json);
     if (typeof read !== typeof value) mustBe(`of the type ${read instanceof Uint8Array ? 'Uint8Array' : typeof read}`);
     checkAccepted(shape, read);
     return json;

@@ -1,15 +1,15 @@
 /** Operations that take effect only once several members have each sent them, with the same payload. */
 import { sha256Hex } from '#crypto';
-import type { Context, MemberId } from '../../../ledger/module/contract.ts';
 import { entry } from '../../../ledger/module/entry.ts';
 import { binaryStoredValue, moduleNameOf } from '../../../ledger/module/installed.ts';
 import type { EventAttributes } from '../../../ledger/module/module.ts';
-import { type Outcome, ROLES, type Role, refuse } from '../../../ledger/module/operation.ts';
+import { type Context, type Outcome, ROLES, type Role, refuse } from '../../../ledger/module/operation.ts';
+import { APPROVALS_RUN_ONCE, REALM_TIME_BOUNDED } from '../../../ledger/rules-version.ts';
 import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { hasLeft, members as memberRecords } from '../../../ledger/system/members/member.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { encode } from '../../../ledger/types/codec.ts';
-import type { Hash, Millis } from '../../../ledger/types/ids.ts';
+import { type Hash, isMemberId, type MemberId, type Millis } from '../../../ledger/types/ids.ts';
 import { type JsonValue, jsonValue } from '../../../ledger/types/json-value.ts';
 import { DAY_MS } from '../../../ledger/types/timestamp.ts';
 
@@ -37,6 +37,24 @@ type Signature = { readonly member: MemberId; readonly until: Millis };
 
 const requests = entry(binaryStoredValue, (module: string, request: Hash) => `${module}/.signatures/${request}`);
 
+/** A time that a request has taken effect without the signatures of all its members. */
+type Run = {
+  readonly named: readonly MemberId[];
+  readonly signed: readonly MemberId[];
+  /** When it is forgotten, unless it is the last. */
+  readonly until: Millis;
+};
+
+/** A member that has missed more of them has to send the operation only so often to catch up. */
+const RUNS_MAX = 16;
+
+const runs = entry(binaryStoredValue, (module: string, request: Hash) => `${module}/.runs/${request}`);
+
+function runsOf({ state, time }: Context, module: string, request: Hash): readonly Run[] {
+  const stored = (runs.get(state, module, request)?.value ?? []) as readonly Run[];
+  return stored.filter((run, at) => at === stored.length - 1 || run.until >= time);
+}
+
 /** Checks what a module has returned: a misspelt `role` would let any account sign. */
 export function signersIn(returned: unknown): Signers {
   const { members, needed: _, role = 'submit', ...others } = (returned ?? {}) as Signers;
@@ -47,13 +65,17 @@ export function signersIn(returned: unknown): Signers {
   return returned as Signers;
 }
 
-/** Counts the sender's member. `payload` must be in its normal form. The operation is due if nobody is `missing`. */
+/** Counts the sender's member, and says whether the operation is to run. `payload` must be in its normal form. */
 export function sign(
-  { state, sender, time, emit }: Context,
+  context: Context,
   kind: string,
   payload: JsonValue,
   signers: Signers,
-): Outcome<{ readonly missing: number }> {
+): Outcome<{ readonly isDue: boolean }> {
+  const { state, sender, time, emit } = context;
+  // Numbers can be chosen so that a set takes quadratic time.
+  const hasNumbers = signers.members.some(each => typeof each === 'bigint' || typeof each === 'number');
+  assert(!hasNumbers || context.rulesVersion < REALM_TIME_BOUNDED, 'the members of signers must be ids');
   const members = new Set(signers.members);
   const { needed = members.size, role = 'submit' } = signers;
   const { member } = sender;
@@ -66,14 +88,33 @@ export function sign(
   );
   const module = moduleNameOf(kind);
   const request = sha256Hex(encode(jsonValue, [kind, payload]));
+  const keepsRuns = context.rulesVersion >= APPROVALS_RUN_ONCE;
+  const past = keepsRuns ? runsOf(context, module, request) : [];
+  // With other members altogether, the same payload is another step of the module's procedure.
+  const missed = past.find(run => !run.signed.includes(member) && run.named.some(each => members.has(each)));
+  if (missed !== undefined) {
+    const value = past.map(run => (run === missed ? { ...run, signed: [...run.signed, member] } : run));
+    runs.set(state, { migrations: 0, value }, module, request);
+    emit(signedKind(module), { operation: kind, request, member, missing: '' });
+    return { ok: true, isDue: false };
+  }
   const counts = (each: Signature): boolean =>
     each.until >= time && members.has(each.member) && !hasLeft(memberRecords.get(state, each.member)!);
   const earlier = ((requests.get(state, module, request)?.value ?? []) as readonly Signature[]).filter(counts);
   const others = earlier.filter(each => each.member !== member);
   const missing = Math.max(0, needed - others.length - 1);
   if (missing > 0 && others.length < earlier.length) return refuse('ALREADY_SIGNED', member);
-  const value = [...others, { member, until: time + SIGNATURE_LIFETIME_MS }];
+  const until = time + SIGNATURE_LIFETIME_MS;
+  const value = [...others, { member, until }];
   requests.set(state, missing === 0 ? null : { migrations: 0, value }, module, request);
+  if (keepsRuns && missing === 0 && value.length < members.size) {
+    const run = {
+      named: [...members].filter(each => typeof each === 'string' && isMemberId(each)),
+      signed: value.map(each => each.member),
+      until,
+    };
+    runs.set(state, { migrations: 0, value: [...past, run].slice(-RUNS_MAX) }, module, request);
+  }
   emit(signedKind(module), { operation: kind, request, member, missing: String(missing) });
-  return { ok: true, missing };
+  return { ok: true, isDue: missing === 0 };
 }

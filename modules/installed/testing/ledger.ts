@@ -43,11 +43,11 @@ const BLOCK_INTERVAL_MS = 1_000;
 const keyOf = (name: string): PublicKey => publicKeyOf({ type: 'ed25519', secret: sha256(utf8(name)) });
 const addressOf = (member: string): Address => accountAddress(1, [keyOf(member)]);
 
-function testGenesis(): Genesis {
+function testGenesis(rulesVersion: number): Genesis {
   const json = {
     chainId: 'test',
     genesisTime: '2030-01-01T00:00:00.000Z',
-    rulesVersion: RULES_VERSION_MAX,
+    rulesVersion,
     consensus: { engine: 'pbft', params: {} },
     validators: [{ name: 'node0', publicKey: publicKeyText(keyOf('validator')), power: 1, member: 'org0' }],
     nodes: [{ name: 'node0', nodeKey: publicKeyText(keyOf('node')), member: 'org0', role: 'validator' }],
@@ -87,8 +87,8 @@ export class MemoryLedger {
   #state: BlockState;
   #waitedMs = 0;
 
-  constructor() {
-    const genesis = testGenesis();
+  constructor(rulesVersion: number = RULES_VERSION_MAX) {
+    const genesis = testGenesis(rulesVersion);
     const rules = rulesOf(genesis, [members, validators, tokens, supply, kv, collections]);
     this.#rules = { ...rules, host: ({ hash }) => this.#installed.get(hash)! };
     this.#state = genesisBlock(genesis).state;

@@ -4,14 +4,25 @@ import { describe, expect, it } from 'vitest';
 import { operationOf, payloadsOf } from '../../../client/transactions/transaction.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { addAccount } from '../../../ledger/system/members/add-account.ts';
-import { decode, encode } from '../../../ledger/types/codec.ts';
+import { decode, decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import { jsonValue } from '../../../ledger/types/json-value.ts';
 import { DAY_MS } from '../../../ledger/types/timestamp.ts';
+import { idOf, version as versionCodec } from '../../../modules/collections/rules/version.ts';
 import * as contract from '../../../modules/installed/client/index.ts';
 import { KeyIndex } from '../../../modules/installed/rules/key-index.ts';
 import { sign } from '../../../modules/installed/rules/signers.ts';
 import { checkConformance } from '../../../modules/installed/testing/conformance.ts';
-import { alice, createTestLedger, key, runTransactions, testAccount, transaction } from '../../unit/ledger/fixtures.ts';
+import { MemoryLedger } from '../../../modules/installed/testing/ledger.ts';
+import {
+  alice,
+  bob,
+  createTestLedger,
+  key,
+  runTransactions,
+  testAccount,
+  transaction,
+} from '../../unit/ledger/fixtures.ts';
+import { anchoring, bidOf, creating } from '../collections/rules/versions.ts';
 import { json, ledgerWith, load, probe, run, said } from './fixtures.ts';
 
 const answer = (ledger, name, params = {}) => {
@@ -161,6 +172,58 @@ it('a module can ask about members, goods and anchors', () => {
   expect(said(receipt)).toEqual(['true', 'org0', 'null', 'null', 'BAD_ID', 'null', 'null', 'ba7816bf']);
 });
 
+describe('what version 8 adds', () => {
+  it('tells the operations of a transaction apart', () => {
+    const indexesUnder = version =>
+      said(
+        ledgerWith(probe('say(context.operationIndex);'), version).send('org0', json('probe.run'), json('probe.run')),
+      );
+    expect([7, 8].map(indexesUnder)).toEqual([
+      ['undefined', 'undefined'],
+      ['0', '1'],
+    ]);
+  });
+
+  it('is known to need that version', () => {
+    const needed = ['', 'context.operationIndex;', 'disclosed().versionId;'].map(
+      body => load(probe(body)).rulesVersionMin,
+    );
+    expect(needed).toEqual([7, 8, 8]);
+  });
+
+  function reveal(body: string, rulesVersion: number) {
+    const before = `const kept = entry(struct({ id: text(9), collection: text(9), key: text(9), value: bytes(9), account: address,
+      member: memberId, time: timestamp }), () => 'probe/kept');`;
+    const { address } = new MemoryLedger();
+    const { version, body: salted } = bidOf({ address: address('org1'), keys: bob.keys }, '1.85');
+    const id = idOf('test', decodeTrusted(versionCodec, version).header);
+    const shown = `const shown = disclosed(context, fromHex('${version.toHex()}'), fromHex('${salted.toHex()}'));`;
+    const source = probe(`${shown} ${body}`, before).replace('state: {', "state: { 'probe/kept': { entry: kept },");
+    const ledger = ledgerWith(source, rulesVersion);
+    ledger.send('org1', creating(), anchoring({ id }));
+    return { id, ...ledger.send('org1', json('probe.run')) };
+  }
+
+  it('gives a disclosure the id of its version', () => {
+    const receipt = reveal('say(shown.versionId);', 8);
+    expect(said(receipt)).toEqual([receipt.id]);
+    expect(said(reveal('say(shown.versionId);', 7))).toEqual(['undefined']);
+  });
+
+  it.each([7, 8])('leaves alone a bundle that stores all that it is given, under version %i', version => {
+    const body = `kept.set(state, { id: 'lot-1', ...shown }); say(kept.get(state).id);
+      const { chainId, state: s, time, height, sender: by, transaction, emit: e, ...rest } = context;
+      emit('probe.said', { ...rest, text: 'all' });`;
+    expect(said(reveal(body, version))).toEqual(['lot-1', 'all']);
+  });
+
+  it('drops no field that a bundle names', () => {
+    expect(reveal("kept.set(state, { id: 'a', ...shown, versionId: 'b' });", 8).failure).toContain(
+      '/versionId is no known field',
+    );
+  });
+});
+
 describe('signers', () => {
   const BOARD = `ledgerModule({
     name: 'board',
@@ -176,7 +239,7 @@ describe('signers', () => {
     ledger =>
     (member, payload = { sum: '5' }) => {
       const { code, events } = ledger.send(member, json('board.decide', payload));
-      return code || events.map(({ kind, attributes }) => attributes.missing ?? kind).join(' ');
+      return code || events.map(({ kind, attributes }) => attributes.missing ?? kind).join(' ') || 'late';
     };
 
   it('count each member once, for one payload however it is spelled, and for one decision', () => {
@@ -186,7 +249,39 @@ describe('signers', () => {
     expect(send('org1')).toBe('ALREADY_SIGNED');
     expect(send('org2', { sum: '6' })).toBe('1');
     expect(send('org2', { note: null, sum: '5' })).toBe('0 board.decided');
-    expect(send('org3')).toBe('1');
+  });
+
+  const FOUR = BOARD.replace("['org1',", "['org0', 'org1',");
+  const DECIDED = '0 board.decided';
+
+  it.each([
+    ['all members sign', [0, 1, 2, 3], ['1', DECIDED, 'late', 'late']],
+    ['one of the first signs twice', [0, 1, 0, 2, 3], ['1', DECIDED, '1', 'late', 'late']],
+    ['two members each sign again', [0, 1, 2, 2, 0], ['1', DECIDED, 'late', '1', DECIDED]],
+    ['all sign two equal decisions', [0, 1, 0, 1, 2, 3, 2, 3], ['1', DECIDED, '1', DECIDED, ...Array(4).fill('late')]],
+  ])('run the operation once for each decision if %s', (_, members, expected) => {
+    const send = outcomes(ledgerWith(FOUR));
+    expect(members.map(n => send(`org${n}`))).toEqual(expected);
+  });
+
+  it('do not run it again for a signature that is a year late, or for a member that has joined', () => {
+    const ledger = ledgerWith(BOARD.replace('needed: 2', 'needed: 1'));
+    expect(outcomes(ledger)('org1')).toBe(DECIDED);
+    ledger.wait(365 * DAY_MS);
+    ledger.activate(load(FOUR.replace('needed: 2', 'needed: 1')));
+    expect(['org2', 'org0'].map(member => outcomes(ledger)(member))).toEqual(['late', 'late']);
+  });
+
+  it('count at once if the same payload goes on to other members', () => {
+    const ledger = ledgerWith(BOARD.replace("'org1', 'org2', 'org3'], needed: 2", "'org0', 'org1'], needed: 1"));
+    expect(outcomes(ledger)('org0')).toBe(DECIDED);
+    ledger.activate(load(BOARD.replace("'org1', 'org2', 'org3'], needed: 2", "'org2', 'org3'], needed: 1")));
+    expect(outcomes(ledger)('org2')).toBe(DECIDED);
+  });
+
+  it('run it again under version 7, as they did', () => {
+    const send = outcomes(ledgerWith(FOUR, 7));
+    expect([0, 1, 2, 3].map(n => send(`org${n}`))).toEqual(['1', DECIDED, '1', DECIDED]);
   });
 
   it('cannot be lost to a misspelling', () => {
@@ -226,7 +321,33 @@ describe('signers', () => {
       );
     expect(signing(planted.address, 'org2').code).toBe('NOT_A_SIGNER');
     expect(signing(alice.address, 'org0', 'manage').code).toBe('NOT_AUTHORISED');
-    expect(signing(alice.address, 'org0').missing).toBe(1);
+    expect(signing(alice.address, 'org0')).toEqual({ ok: true, isDue: false });
+  });
+});
+
+describe('a key with several parts', () => {
+  const run = (key: string, body: string, version?: number) => {
+    const before = `const owned = entry(uint(), (a, b) => \`probe/owned/${key}\`);`;
+    const form = `probe/owned/<a>${key.includes(':') ? ':' : '/'}<b>`;
+    const source = probe(body, before).replace('state: {', `state: { '${form}': { entry: owned },`);
+    return ledgerWith(source, version).send('org0', json('probe.run'));
+  };
+
+  it.each(['/', ':'])('is not shared by two things that contain its separator %s', separator => {
+    const key = `\${a}${separator}\${b}`;
+    const first = `owned.set(state, 1, 'x${separator}y', 'z');`;
+    const other = `'x', 'y${separator}z'`;
+    for (const use of [`get(state, ${other})`, `set(state, 2, ${other})`, `set(state, null, ${other})`])
+      expect(run(key, `${first} owned.${use};`).failure).toContain('other parts have written the key');
+    expect(said(run(key, `${first} say(owned.get(state, ${other}));`, 7))).toEqual(['1']);
+    const inTurn = `${first} ${first.replace('1', 'null')} owned.set(state, 2, ${other}); say(owned.get(state, ${other}));`;
+    expect(said(run(key, inTurn))).toEqual(['2']);
+  });
+
+  it('can have several spellings on purpose', () => {
+    const body =
+      "owned.set(state, 1, 'x/y', 'z'); say(owned.get(state, 'z', 'x/y')); say(owned.get(state, 'x/Y', 'z'));";
+    expect(said(run("${[a, b].sort().join('/').toLowerCase()}", body))).toEqual(['1', '1']);
   });
 });
 

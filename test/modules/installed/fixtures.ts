@@ -10,8 +10,8 @@ const IMPORTS = `import { ${Object.keys(CONTRACT_EXPORTS).join(', ')} } from 'qu
 /** Loads a module of one file, which has the whole contract imported in its first line. */
 export const load = source => loadBundle(writeBundle([{ path: 'module.ts', source: `${IMPORTS} ${source}` }]));
 
-export function ledgerWith(source) {
-  const ledger = new MemoryLedger();
+export function ledgerWith(source, rulesVersion?: number) {
+  const ledger = new MemoryLedger(rulesVersion);
   ledger.activate(load(source));
   return ledger;
 }
@@ -34,6 +34,7 @@ ledgerModule({
   } })],
 });`;
 
-export const run = (body, before = '') => ledgerWith(probe(body, before)).send('org0', json('probe.run'));
+export const run = (body, before = '', rulesVersion?: number) =>
+  ledgerWith(probe(body, before), rulesVersion).send('org0', json('probe.run'));
 
 export const said = receipt => receipt.events.map(({ attributes }) => attributes.text);

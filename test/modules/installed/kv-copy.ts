@@ -1,15 +1,17 @@
 /** The rules of `kv` as the sources of an installed module, to compare the two. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const RULES: string = join(import.meta.dirname, '../../../modules/kv/rules');
 
-/** Writes them into `folder`. Only the import of the contract differs, and the name in kinds and state keys. */
+/** Writes them into `folder`. Only the imports differ, and the name in kinds and state keys. */
 export function copyKv(folder: string, name: string): void {
   mkdirSync(folder, { recursive: true });
+  copyFileSync(join(RULES, '../../../ledger/rules-version.ts'), join(folder, 'rules-version.ts'));
   for (const file of readdirSync(RULES)) {
     const source = readFileSync(join(RULES, file), 'utf8')
       .replaceAll("'../../../ledger/module/contract.ts'", "'quorate/module'")
+      .replaceAll('../../../ledger/rules-version.ts', './rules-version.ts')
       .replace(/(?<=['`])kv(?=['./])/g, name);
     writeFileSync(join(folder, file), source);
   }

@@ -125,6 +125,53 @@ describe('packing refuses', () => {
   });
 });
 
+describe('packing finds what the realm lacks, in a branch that never runs', () => {
+  const withUnused = (...lines: string[]): string => `function unused(x, y) {\n${lines.join('\n')}\n}\n${COUNTER}`;
+
+  it.each([
+    ['x.byteLength > 16;', '`byteLength`: use length'],
+    ["x?.['buffer'];", '`buffer`'],
+    ['const { byteOffset } = x;', '`byteOffset`'],
+    ['x.sort((a, b) => a.localeCompare(b));', '`localeCompare`'],
+    ['new Set(x).union(y);', '`union`'],
+    ['x.hasOwnProperty(y);', '`hasOwnProperty`'],
+    ['const { PI } = Math;', '`PI`'],
+    ['const M = Math; M.sqrt(x);', '`sqrt`'],
+    ['Math.max.apply(null, x);', '`apply`'],
+    ['struct({ match: amount }); x.match(y);', '`match`'],
+    ['x.values().map(y);', '`map` of an iterator'],
+    ['const keys = x.keys(); keys.length;', '`length` of an iterator'],
+    ['x.flat(2);', 'flat with a depth'],
+    ["x.replace(/^a$/, '');", 'replace with a regular expression'],
+    ['Object(x);', 'Object as a function'],
+    ['x instanceof Error;', 'instanceof with'],
+    ['(Date => Date)(Date.now());', 'the clock'],
+    ['{ const z = 1; } z;', 'z, which is neither declared'],
+  ])('%s', (line, reason) => {
+    expect(() => pack(withUnused(line))).toThrow(`module.ts:2: a module cannot use ${reason}`);
+  });
+
+  it('all at once, in all files', () => {
+    const files = {
+      'module.ts': `${withUnused('x.normalize(); Date.now();', 'try {} catch {}')}\nimport './other.ts';`,
+      'other.ts': 'const f = x => x.subarray(1);',
+    };
+    expect(() => packFolder(folderWith(files))).toThrow(
+      /^other.ts:1: .*subarray.*\nmodule.ts:2: .*normalize.*\nmodule.ts:2: .*clock.*\nmodule.ts:3: .*try.*$/,
+    );
+  });
+
+  it("and leaves the module's own fields, methods and variables alone", () => {
+    const own = withUnused(
+      'struct({ link: amount, name: amount }); x.link; const { name } = x;',
+      'const tools = { search(a) { return a; }, keys: () => [] }; tools.search(1); tools.keys().length; x.source = 1; x.source;',
+      'add.apply(x, y); Object.keys(x).map(later); q.union({}); function later() { return later; }',
+      'switch (x) { case 1: const z = 1; default: z; } for (const [k, { v }] of x) k + v; x.toString();',
+    );
+    expect(() => pack(`import * as q from 'quorate/module';\n${own}`)).not.toThrow();
+  });
+});
+
 it('no built-in module has a name that an installed one can have', () => {
   expect(MODULES.filter(({ name }) => isOfInstalledModule(name))).toEqual([]);
 });

@@ -1,8 +1,11 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are source code
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import * as published from '../../../modules/installed/client/index.ts';
+import { context, listOf } from '../../../modules/installed/realm/context.ts';
 import { CONTRACT_EXPORTS } from '../../../modules/installed/realm/contract.ts';
-import { context, GLOBALS, listOf, patternOf } from '../../../modules/installed/realm/intrinsics.ts';
+import { GLOBALS } from '../../../modules/installed/realm/intrinsics.ts';
+import { patternOf } from '../../../modules/installed/realm/patterns.ts';
 import { STATE } from '../../../modules/installed/realm/run.ts';
 import { json, ledgerWith, load, probe, run, said } from './fixtures.ts';
 import { RUNAWAYS } from './runaways.ts';
@@ -39,6 +42,12 @@ describe('the language', () => {
     "(255).toString(16) + (1.005).toFixed(2) + 10n.toString(2) + Number('12') + BigInt('34') + Math.max(...[1, 5])",
     '[...new Uint8Array([1, 256, 3]).slice(1)].join() + new Uint8Array(3).length',
     "[/^[A-Z]{2}-\\d+$/.test('DE-12'), /^a?\\.b{2,}$/.test('.b')].join()",
+    '(() => { let a = 1; let b = 2\n a++\n [a, b] = [b, a]\n --b\n const o = { n: 5n }; o.n--; o["n"] *= 2n; return [a, b, o.n, a--, a].join(); })()',
+    '(() => { const b = new Uint8Array(3); b[0] = 257; b[1]--; [b[2]] = [7]; b[2] ^= 1; return b.join(); })()',
+    "(b => [b.map(x => x * 2), b.filter(x => x > 9), b.toSorted(), b.with(0, 1).reverse(), [...b.entries()].flat(), b.indexOf(3), b.reduce((x, y) => x + y), (b.set([5], 1), b.sort((x, y) => y - x))].map(x => x.toString()).join('|'))(new Uint8Array([200, 3, 10]))",
+    "Array.from({ length: 2, 0: 'a' }).join() + true.toString() + 'a'.toString()",
+    "'a$b'.repeat(5000).replace('a', '$').replaceAll('b', '$$$&').length",
+    "(o => o['value' + 'Of'] === 1 && 'a'.other === undefined)({ valueOf: 1 })",
     "Object.fromEntries([['a', 1]]).a + { ...{ a: 1 }, ['b']: 2 }.b",
   ])('gives what JavaScript gives for %s', expression => {
     const receipt = run(`say(${expression});`);
@@ -90,6 +99,137 @@ describe('the language', () => {
   );
 });
 
+describe.each([7, 8])('under version %i of the rules', version => {
+  const resultOf = (code: string): string[] => said(run(`say(${code});`, '', version));
+
+  it("a Map and a Set do what JavaScript's do, also while they are iterated", async () => {
+    const key = fc.constantFrom(
+      '0',
+      '-0',
+      '1',
+      '1n',
+      "'1'",
+      "'#b1'",
+      'NaN',
+      '0.5',
+      'null',
+      'undefined',
+      'o',
+      'long + 1',
+      'long + 2',
+    );
+    const step = fc.oneof(
+      key.map(k => `out.push(c.has(${k}), c.get?.(${k}), c.size)`),
+      { weight: 4, arbitrary: key.map(k => `(c.set ? c.set(${k}, out.length) : c.add(${k}))`) },
+      { weight: 2, arbitrary: key.map(k => `out.push(c.delete(${k}))`) },
+      key.map(k => `c.forEach((v, k) => { out.push(v, k); c.delete(${k}); })`),
+      fc.constantFrom(
+        'c.clear()',
+        'it = c.keys()',
+        'it = c.values()',
+        'out.push(...[...c].flat(), ...[...c.entries()].flat())',
+      ),
+      { weight: 3, arbitrary: fc.constant('out.push(it.next().value)') },
+    );
+    await fc.assert(
+      fc.asyncProperty(
+        fc.constantFrom('Map', 'Set'),
+        fc.array(step, { minLength: 20, maxLength: 40 }),
+        async (type, steps) => {
+          const code = `(() => { const o = {}; const long = 'a'.repeat(17000); const out = []; const c = new ${type}();
+          let it = c.keys(); ${steps.join('; ')};
+          return out.map(x => (x === o ? 'o' : x === 0 ? 1 / x : (typeof x)[0] + String(x).slice(-3))).join().slice(-999); })()`;
+          expect(resultOf(code)).toEqual([new Function(`return ${code}`)()]);
+        },
+      ),
+      { numRuns: 30, seed: version },
+    );
+  });
+
+  it("a regular expression matches what JavaScript's does", async () => {
+    const part = fc.tuple(
+      fc.constantFrom('a', 'b', '.', '[ab]', '[^a]', '\\w', '\\.'),
+      fc.constantFrom('', '', '?', '*', '+', '{2}', '{0}', '{1,}', '{1,3}'),
+    );
+    const texts = await fc.sample(fc.string({ unit: fc.constantFrom('a', 'a', 'b', '.', '\n'), maxLength: 7 }), {
+      seed: 1,
+      numRuns: 60,
+    });
+    const rows = await fc.sample(fc.array(part, { maxLength: 4 }), { seed: version, numRuns: 200 });
+    const patterns = rows.map(parts => `/^${parts.flat().join('')}$/`);
+    const code = `[${patterns}].map(p => ${JSON.stringify(texts)}.reduce((sum, t, i) => (sum + (p.test(t) ? i * i + 1 : 0)) % 997, 0)).join()`;
+    expect(resultOf(code)).toEqual([new Function(`return ${code}`)()]);
+  });
+});
+
+it('an ordinary regular expression weighs little from version 8 on', () => {
+  const body = "say(/^[\\w.+-]+@[\\w-]+\\.?[\\w-]*\\.[a-z]{2,}$/.test('accounts.payable@north-orchard.example'));";
+  expect(said(run(body))).toEqual(['true']);
+  expect(run(body).weight).toBeLessThan(run("say('true');").weight + 10);
+  expect(run(body, '', 7).code).toBe('TOO_MUCH_WORK');
+});
+
+describe('what JavaScript has and the realm lacks', () => {
+  const VALUES = [
+    '[]',
+    "''",
+    'new Uint8Array(1)',
+    '1',
+    '1n',
+    'true',
+    'new Map()',
+    'new Set()',
+    '[].values()',
+    'new Map().keys()',
+    '/^a$/',
+    'new Error("a")',
+    'Math.abs',
+  ];
+  const namesOf = (value: unknown): string[] =>
+    value === null ? [] : [...Object.getOwnPropertyNames(value), ...namesOf(Object.getPrototypeOf(value))];
+
+  it.each([...VALUES, 'Array', 'BigInt', 'Error', 'Map', 'Math', 'Number', 'Object', 'Set', 'String', 'Uint8Array'])(
+    'is never undefined for %s',
+    code => {
+      // `Math` and `Object` are plain objects, which inherit nothing.
+      const value = new Function(`return ${code}`)();
+      const all = /^(Math|Object)$/.test(code) ? Object.getOwnPropertyNames(value) : namesOf(value);
+      const names = [...new Set(all)].filter(name => !/^(constructor|__proto__)$/.test(name));
+      const source = probe(`const value = ${code}; say(value[name] === undefined);`).replace(
+        'struct({}), apply(context)',
+        'struct({ name: text(99) }), apply(context, { name })',
+      );
+      const ledger = ledgerWith(source);
+      const isSilent = (name: string): boolean => {
+        const receipt = ledger.send('org0', json('probe.run', { name }));
+        return receipt.succeeded
+          ? said(receipt)[0] === 'true'
+          : !/^module\.ts:11: a module cannot use /.test(receipt.failure);
+      };
+      expect(names.filter(isSilent)).toEqual([]);
+    },
+  );
+
+  it('is told by the length of bytes, so that a check in a bundle of version 7 begins to work', () => {
+    expect([7, 8].flatMap(version => said(run("say(utf8('abc').byteLength);", '', version)))).toEqual([
+      'undefined',
+      '3',
+    ]);
+  });
+
+  it('fails instanceof with an error, which would be false', () => {
+    expect(said(run('say(1 instanceof Error);'))).toEqual(['false']);
+    expect(run("new Error('a') instanceof Error;").failure).toContain('instanceof with an error');
+  });
+
+  it('leaves no trace under version 7', () => {
+    const body = `const a = []; const b = new Uint8Array(1); const m = Math; a.toString = 1; b.map = 2;
+      say([typeof 'a'.match, typeof b.join, 'union' in new Set(), 'PI' in m, Object.hasOwn(m, 'PI'), 'toString' in a, 'at' in a,
+        Object.keys(a).join(), b.map, new Error('a') instanceof Error, Array.from({ length: 1, 0: 1 })[0]].join());`;
+    expect(said(run(body, '', 7))).toEqual(['undefined,undefined,false,false,false,true,true,toString,2,false,']);
+  });
+});
+
 describe('a run', () => {
   it.each(Object.entries(RUNAWAYS))('ends %s as TOO_MUCH_WORK', (_, body) => {
     expect(run(body)).toMatchObject({ code: 'TOO_MUCH_WORK', failure: null });
@@ -119,7 +259,7 @@ describe('a run', () => {
     ["[]['constr' + 'uctor'](1e8);", 'constructor'],
     ["[]['len' + 'gth'] = 3e7;", 'index'],
     ['[][1000] = 1;', 'index'],
-    ["'a'.localeCompare('b');", 'not a function'],
+    ["'a'.localeCompare('b');", 'cannot use localeCompare of a text'],
     ["'ß'.toUpperCase();", 'ASCII'],
     ['2 ** 0.5;', 'not an integer'],
     ["'a' + { a: 1 };", 'used as a number or a text'],
@@ -174,7 +314,7 @@ describe('the realm', () => {
     }
     const iterator = Object.getPrototypeOf(listOf([])[Symbol.iterator]());
     for (const [name, root] of Object.entries({ ...GLOBALS, CONTRACT_EXPORTS, STATE, iterator })) visit(root, name);
-    visit(patternOf('^a$', 0), 'pattern');
+    visit(patternOf('^a$'), 'pattern');
     expect(seen.size).toBeGreaterThan(100);
   });
 

@@ -22,7 +22,7 @@ export const RUNAWAYS = {
   'a padded text': "''.padEnd(5e8);",
   'a replacement of everything': "const s = 'x'.repeat(1e4); s.replaceAll('', s);",
   'a slow search': "const s = 'a'.repeat(1e6); for (;;) s.lastIndexOf(`${s.slice(5e5)}b`);",
-  'a slow pattern': "/^a*a*a*a*b$/.test('a'.repeat(5000));",
+  'a slow pattern': `/^.*${'.b?'.repeat(999)}$/.test('ab'.repeat(5000));`,
   'comparing long texts': "const a = 'x'.repeat(1e6); const b = 'x'.repeat(1e6); for (;;) if (a !== b) break;",
   'a doubling list': 'let a = [0]; for (;;) a = [...a, ...a];',
   'a doubling concat': 'let a = [0]; for (;;) a = a.concat(a);',

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the texts are source code
 /**
- * The weight of a bundle is part of the rules. These are those of version 7, and once that is released, this file's
+ * The weight of a bundle is part of the rules. Once a version is released, its
  * snapshot must not change: a node would compute other receipts for old blocks.
  */
 import { expect, it } from 'vitest';
@@ -27,13 +27,20 @@ const STATEMENTS = [
 const BEFORE = `const long = 'a'.repeat(64); const numbers = Array.from({ length: 20 }, (_, i) => i);
 const books = listedEntry(uint(), id => \`probe/book/\${id}\`);`;
 
-it('weighs as version 7 of the rules does', async () => {
-  const weights = STATEMENTS.map(statement => {
+/** What version 8 counts anew. */
+const LATER = [
+  "let x = long; x--; const o = { x: long }; o.x *= 2; new Uint8Array(1)[0] = long; [1].includes(2, long); 1n < '123';",
+  '2n ** 300n + 1n; Object.keys(Array(40)); const { ...rest } = Array(40); i < 2 && ({})[long.repeat(256)];',
+  'new Uint8Array(numbers).map(x => x).toSorted().join(); numbers.toString();',
+];
+
+it.each([7, 8])('weighs as version %i of the rules does', async version => {
+  const weights = [...STATEMENTS, ...(version > 7 ? LATER : [])].map(statement => {
     const source = probe(`for (let i = 0; i < 64; i++) { ${statement} }`, BEFORE);
-    const ledger = ledgerWith(source.replace('state: {', "state: { 'probe/book/<id>': { entry: books },"));
+    const ledger = ledgerWith(source.replace('state: {', "state: { 'probe/book/<id>': { entry: books },"), version);
     const { code, failure, weight } = ledger.send('org0', json('probe.run'));
     expect(code, failure ?? statement).toBe('');
     return `${weight}\t${statement}\n`;
   });
-  await expect(weights.join('')).toMatchFileSnapshot('weights-7.txt');
+  await expect(weights.join('')).toMatchFileSnapshot(`weights-${version}.txt`);
 });
