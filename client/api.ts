@@ -473,6 +473,8 @@ export interface ProposalState {
         /** The first height that runs it; 0 for the one after the deciding vote. */
         readonly from: number;
       };
+  /** Whether the validators leave out a check, as after `validators.proposeUnchecked`. */
+  readonly isUnchecked: boolean;
   readonly proposer: string;
   readonly until: string;
   /** The members that voted for it. */
@@ -481,6 +483,49 @@ export interface ProposalState {
   readonly inFavour: number;
   /** The voting power that accepts the proposal. */
   readonly needed: number;
+}
+
+/** A change that has passed its vote, and waits until enough validators have declared that they are ready. */
+export interface AwaitedChange {
+  /** Null for a module that was decided before version 8 of the rules. */
+  readonly proposal: Hash | null;
+  readonly change:
+    | (ValidatorState & { readonly type: 'add' })
+    | { readonly type: 'power'; readonly key: string; readonly power: number }
+    | { readonly type: 'remove'; readonly key: string }
+    | { readonly type: 'administrator'; readonly account: string; readonly administers: boolean }
+    | { readonly type: 'rules'; readonly version: number }
+    | { readonly type: 'ether'; readonly token: string }
+    | { readonly type: 'replace'; readonly key: string; readonly newKey: string }
+    | {
+        readonly type: 'parameters';
+        readonly values: readonly ParameterValue[];
+        /** The first height with the values; 0 for the one after the deciding vote. */
+        readonly from: number;
+      }
+    | { readonly type: 'engine'; readonly engine: 'raft' | 'paxos' | 'pbft' }
+    | {
+        readonly type: 'module';
+        readonly name: string;
+        /** SHA-256 of its bundle. */
+        readonly hash: Hash;
+        /** The first height that runs it; 0 for the one after the deciding vote. */
+        readonly from: number;
+      };
+  /** Whether the validators leave out a check, as after `validators.proposeUnchecked`. */
+  readonly isUnchecked: boolean;
+  /** The voting power that has declared. */
+  readonly ready: number;
+  /** The voting power that has to be ready. */
+  readonly needed: number;
+  /** Those whose declarations count: the set as it will be after the change. */
+  readonly validators: readonly (ValidatorState & { readonly isReady: boolean })[];
+}
+
+/** What a validator says about a change. */
+export interface ValidatorReadiness extends ValidatorState {
+  /** Null if it is ready. The `message` continues a sentence that begins with the validator. */
+  readonly obstacle: { readonly code: string; readonly message: string; readonly hint: string } | null;
 }
 
 /** A parameter with its value in force. */
@@ -1780,6 +1825,54 @@ export interface Methods {
       consistency?: 'local' | 'current' | 'linearizable';
     } & PageRequest,
     Page<ProposalState>
+  >;
+  /** Lists the changes that have passed their votes, and wait for the validators to be ready. */
+  readonly validator_listAwaited: Method<
+    {
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    } & PageRequest,
+    Page<AwaitedChange>
+  >;
+  /**
+   * Asks each validator what keeps it from being ready for a change, which need not be proposed yet. It
+   * waits three seconds for those that do not answer.
+   */
+  readonly validator_pollReadiness: Method<
+    {
+      change:
+        | (ValidatorState & { type: 'add' })
+        | { type: 'power'; key: string; power: number }
+        | { type: 'remove'; key: string }
+        | { type: 'administrator'; account: string; administers: boolean }
+        | { type: 'rules'; version: number }
+        | { type: 'ether'; token: string }
+        | { type: 'replace'; key: string; newKey: string }
+        | {
+            type: 'parameters';
+            values: readonly ParameterValue[];
+            /** The first height with the values; 0 for the one after the deciding vote. */
+            from: number;
+          }
+        | { type: 'engine'; engine: 'raft' | 'paxos' | 'pbft' }
+        | {
+            type: 'module';
+            name: string;
+            /** SHA-256 of its bundle. */
+            hash: string;
+            /** The first height that runs it; 0 for the one after the deciding vote. */
+            from: number;
+          };
+      /** Whether the validators leave out a check, as after `validators.proposeUnchecked`. */
+      isUnchecked?: boolean;
+      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+      consistency?: 'local' | 'current' | 'linearizable';
+    },
+    {
+      /** The voting power that has to be ready. */
+      readonly needed: number;
+      readonly validators: readonly ValidatorReadiness[];
+    }
   >;
   /**
    * Returns the engine and the parameters that are in force after the newest final block, and the values

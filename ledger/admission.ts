@@ -17,6 +17,7 @@ import { BYTES_BUDGETED } from './rules-version.ts';
 import { type SenderCache, type SenderState, senderStateOf } from './sender-cache.ts';
 import type { StateReader } from './state/overlay.ts';
 import { hasThresholdKeys } from './system/members/account.ts';
+import { declaringSender } from './system/validators/declare-ready.ts';
 import type { Address } from './types/address.ts';
 import { decodeInPlace } from './types/codec.ts';
 import { err, ok, type Result } from './types/errors.ts';
@@ -178,8 +179,9 @@ export const isOffline = (rules: Rules, { validUntil }: TransactionSummary, time
 
 /**
  * Checks expiry, uniqueness and sender. Refuses, in this order: UNKNOWN_OPERATION (the network does not yet follow the
- * rules that introduced it), EXPIRED, BEYOND_WINDOW, DUPLICATE, UNKNOWN_SENDER, WRONG_KEYS (a signature is not by a key
- * of the account, or the number of signatures is not its threshold), what an {@link Envelope} is refused for,
+ * rules that introduced it), EXPIRED, BEYOND_WINDOW, DUPLICATE, UNKNOWN_SENDER (no account, and no validator that
+ * declares its readiness), WRONG_KEYS (a signature is not by a key of the account, or the number of signatures is not
+ * its threshold), what an {@link Envelope} is refused for,
  * NOT_AUTHORISED (no `submit` role), OFFLINE_FULL, OVER_BUDGET (concerns the time at which the next day begins).
  */
 export function checkAgainstState(
@@ -191,20 +193,23 @@ export function checkAgainstState(
   const summary = summaryOf(transaction);
   const { sender: address, validUntil, soleKey } = summary;
   const { time } = context;
-  const { limits } = configAfter(rules, context);
+  const { limits, engine } = configAfter(rules, context);
   const early = context.rulesVersion < rules.versionMax ? laterOperation(rules, context, summary) : null;
   if (early !== null) return refusal('UNKNOWN_OPERATION', early);
   if (validUntil < time) return refusal('EXPIRED', validUntil);
   if (validUntil > time + limits.offlineWindowMs) return refusal('BEYOND_WINDOW', validUntil);
   const senderState = senderStateOf(context.senders, context.state, transaction);
   if (wasRecordedBy(rules, context, senderState, id)) return refusal('DUPLICATE', id);
-  if (senderState === null) return refusal('UNKNOWN_SENDER', address);
-  const { account, sender, submitKey } = senderState;
-  if (soleKey === null || soleKey !== submitKey) {
+  const sender = senderState?.sender ?? declaringSender(context, engine, transaction);
+  if (sender === null) return refusal('UNKNOWN_SENDER', address);
+  if (senderState === null) {
+    // Only the ids of accounts are looked up beyond the window.
+    if (isOffline(rules, summary, time)) return refusal('BEYOND_WINDOW', validUntil);
+  } else if (soleKey === null || soleKey !== senderState.submitKey) {
     if (summary.signatureCount === 0) {
       const verdict = judgeEnvelope(rules, context, transaction);
       if (verdict !== null) return refusal(verdict, address);
-    } else if (!hasThresholdKeys(account, transaction.signatures)) return refusal('WRONG_KEYS', address);
+    } else if (!hasThresholdKeys(senderState.account, transaction.signatures)) return refusal('WRONG_KEYS', address);
     if (!sender.roles.includes('submit')) return refusal('NOT_AUTHORISED', address);
   }
   if (isOffline(rules, summary, time) && countOfflineIds(context.state, address, time) >= limits.offlineTransactionsMax)

@@ -1,12 +1,16 @@
 import type { Rules } from './admission.ts';
 import type { BlockState } from './block-state.ts';
+import { configAfter } from './chain-config.ts';
 import { BlockExecution, type ExecutionResult, type InvalidTransaction } from './execute.ts';
+import { moduleNameOf } from './module/installed.ts';
 import { type BlockAttributes, nextStateInSteps } from './next-state.ts';
+import { READINESS_DECLARED } from './rules-version.ts';
 import type { Work } from './state/meter.ts';
+import { awaitedIn, isImminent, roundMsOf } from './system/validators/readiness.ts';
 import type { IdentifiedBlock } from './types/block.ts';
-import type { BlockId } from './types/ids.ts';
+import type { BlockId, Millis } from './types/ids.ts';
 import type { Coroutine } from './types/support/coroutine.ts';
-import type { IdentifiedTransaction } from './types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from './types/transaction.ts';
 
 /**
  * What became of an offered transaction. `taken`: it is in the block. `skipped`: it cannot be, for `reason`.
@@ -51,13 +55,30 @@ const OVERSIZED_MAX = 32;
 
 interface BlockInProgress {
   readonly execution: BlockExecution;
+  readonly pausedModules: readonly string[];
   oversized: number;
 }
+
+/**
+ * An upgrade takes effect once the validators have tried it on all that its module has written. Under load they would
+ * never catch up, so the module's transactions wait for those few blocks, and at most until the round ends.
+ */
+function pausedModules(rules: Rules, parent: BlockState, time: Millis): string[] {
+  if (parent.rulesVersion < READINESS_DECLARED || parent.voted.modules.length === 0) return [];
+  const config = configAfter(rules, parent);
+  return awaitedIn(parent.tree, config.engine, time)
+    .filter(each => !each.isUnchecked && isImminent(each) && time <= each.roundAt + roundMsOf(config))
+    .flatMap(({ change }) => (change.type === 'module' ? change.name : []));
+}
+
+const isPaused = ({ pausedModules: names }: BlockInProgress, transaction: IdentifiedTransaction): boolean =>
+  names.length > 0 && summaryOf(transaction).operations.some(({ kind }) => names.includes(moduleNameOf(kind)));
 
 const FULL: SelectionResult = { type: 'full' };
 
 function take(building: BlockInProgress, transaction: IdentifiedTransaction): SelectionResult {
   if (building.execution.isFull() || building.oversized >= OVERSIZED_MAX) return FULL;
+  if (isPaused(building, transaction)) return { type: 'postponed' };
   const receipt = building.execution.applyTransaction(transaction);
   if (receipt.ok) return { type: 'taken', work: building.execution.lastWork() };
   if (receipt.error.code === 'BLOCK_FULL') building.oversized++;
@@ -80,7 +101,7 @@ export function* buildBlock(
   request: BuildRequest,
 ): Coroutine<BuiltBlock> {
   const execution = new BlockExecution(rules, parent, request.time);
-  const building = { execution, oversized: 0 };
+  const building = { execution, pausedModules: pausedModules(rules, parent, request.time), oversized: 0 };
   yield* source.selectTransactions(transaction => take(building, transaction));
   yield;
   const executed = execution.finish();

@@ -5,6 +5,7 @@
 
 // What a module declares, and the ports that it gets.
 
+export type { Polling } from './changes/poll.ts';
 export type {
   BlockIndex,
   BlockIndexReader,

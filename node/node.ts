@@ -9,6 +9,7 @@ import { MODULES } from '../modules/rules.ts';
 import { removeLeftovers } from './backup/leftovers.ts';
 import { unseal } from './backup/sealing.ts';
 import { createApiPorts, openApi, startGuard, startServices } from './composition/api.ts';
+import { startChanges } from './composition/changes.ts';
 import { createConsensus } from './composition/consensus.ts';
 import { openLedger } from './composition/ledger.ts';
 import { exposureFault, unencryptedFault } from './rpc/auth/exposure.ts';
@@ -108,7 +109,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   const consensus = await createConsensus(context, ledger, votesLost);
   await consensus.agreement.start();
   startServices(context, ledger, consensus);
-  const ports = createApiPorts(context, ledger, consensus);
+  const ports = startChanges(context, ledger, consensus, createApiPorts(context, ledger, consensus));
   onStop(logReadiness(ports.node.unreadyReasons, log));
   const server = await openApi(context, ports, guard);
   onStop(() => server.close());

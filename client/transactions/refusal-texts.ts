@@ -39,6 +39,7 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["ALREADY_CHANGED","the validators had already changed in this block"],
   ["NO_VOTING_POWER","the member has no validator, and so no vote"],
   ["TOO_MANY_PROPOSALS","the member has the maximum number of open proposals"],
+  ["TOO_MANY_AWAITED","the maximum number of proposals have passed, and wait for the validators to be ready"],
   ["MOVES_TOO_MUCH_POWER","a third of the voting power or more would change at once"],
   ["TOO_MUCH_POWER","the total voting power would exceed the maximum"],
   ["UNKNOWN_VALIDATOR","there is no such validator"],

@@ -28,7 +28,7 @@ export interface LedgerModule {
   readonly reasons?: Readonly<Record<string, string>>;
 }
 
-export interface BlockContext extends Pick<Context, 'state' | 'height' | 'rulesVersion'> {
+export interface BlockContext extends Pick<Context, 'state' | 'height' | 'time' | 'rulesVersion' | 'config'> {
   readonly parent: IdentifiedHeader;
 }
 

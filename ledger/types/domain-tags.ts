@@ -17,6 +17,7 @@ export type Tag =
   | 'quorate/epoch/1'
   | 'quorate/account/1'
   | 'quorate/module-account/1'
+  | 'quorate/validator-account/1'
   | 'quorate/message/1'
   | 'quorate/hello/1'
   | 'quorate/declaration/1'

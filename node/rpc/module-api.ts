@@ -4,7 +4,9 @@
  */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { InstalledModule } from '../../ledger/module/installed.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
 import type { StateIndex } from '../state/ordered/state-index.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
@@ -28,6 +30,8 @@ export interface ModuleApi {
   load?(): Promise<void>;
   /** Rules that depend on the files in the home of a node. */
   rulesIn?(home: string): LedgerModule;
+  /** For the module with `rulesIn`, whose host has returned both versions of the installed module `name`. */
+  checkVersion?(name: string, next: InstalledModule, running: InstalledModule | null): VersionCheck;
   /** Must not read from the ports before a call: the reference is generated without a node. */
   methods?(ports: ModuleMethodPorts): readonly Method[];
   /** Starts what runs beside the ledger, with a database and peers of its own. */
@@ -50,6 +54,14 @@ export interface ModuleApi {
     what: 'event' | 'operation',
     wanted: string,
   ): readonly string[] | null;
+}
+
+/** Why a version of an installed module cannot follow the one that runs. Each is null if nothing is wrong. */
+export interface VersionCheck {
+  /** What their declarations show. */
+  readonly problem: string | null;
+  /** What would become of one entry that the module has stored. */
+  problemOf(key: string, value: Bytes): string | null;
 }
 
 export interface ModulePorts {

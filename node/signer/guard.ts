@@ -3,6 +3,7 @@
 import type { ExternalKey } from '../../client/wallet/signing-key.ts';
 import type { Records, Write } from '../../consensus/core.ts';
 import { recordOf } from '../../consensus/record.ts';
+import { isDeclarationOf } from '../../ledger/system/validators/declare-ready.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { bytes, list, struct } from '../../ledger/types/codec.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -13,7 +14,15 @@ import { createLogThrottle } from '../log/log-throttle.ts';
 import { isBindingPayload } from '../network/hello.ts';
 import type { Store } from '../storage/store.ts';
 import { isOfCrashVoter, judgeAnyEngine, PROMISES_MAX } from './judgement.ts';
-import { doneFrame, FRAME_BYTES_MAX, keyUseFrame, keyUseQuestion, refusalFrame } from './wire.ts';
+import {
+  doneFrame,
+  FRAME_BYTES_MAX,
+  keyUseFrame,
+  keyUseQuestion,
+  readDeclarationRequest,
+  refusalFrame,
+  signedBytesOf,
+} from './wire.ts';
 
 /** The promises that bind `key`. */
 const { recordIn, writeOf } = recordOf(
@@ -58,6 +67,9 @@ export function createGuard(ports: GuardPorts): (payload: Bytes, writes?: () => 
   return async (payload, writes = () => []) => {
     if (equalBytes(payload, keyUseQuestion(chainId))) return keyUseFrame(keyUse());
     if (isBindingPayload(chainId, payload)) return key.sign(payload).then(doneFrame, unavailableFrame);
+    const body = readDeclarationRequest(chainId, payload);
+    if (body !== null && isDeclarationOf(self, body))
+      return key.sign(signedBytesOf(body)).then(doneFrame, unavailableFrame);
     const verdict = judgeAnyEngine(chainId, promises, payload);
     if (!verdict.ok) {
       if (shouldLog('refusal'))

@@ -4,15 +4,16 @@ import { publicKeyOf, sign, verify } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
+import { err, ok, type Result } from '../../ledger/types/errors.ts';
 import { type Millis, type NodeId, publicKey } from '../../ledger/types/ids.ts';
-import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
+import { SIGNATURE_BYTES, type TransactionBody } from '../../ledger/types/transaction.ts';
 import type { KeyUse } from '../home/key-use.ts';
 import { type SignerAddress, signerAddressText } from '../home/settings.ts';
 import type { Log } from '../log/log.ts';
 import { createFrameReader, encodeFrames } from '../network/framing.ts';
 import { bindingPayload, type Hello, validatorBinding } from '../network/hello.ts';
 import { type Ask, createSigningQueue, type Sign, type SigningQueuePorts } from './signing-queue.ts';
-import { FRAME_BYTES_MAX, keyUseQuestion, readAnswer, readKeyUse } from './wire.ts';
+import { declarationRequest, FRAME_BYTES_MAX, keyUseQuestion, readAnswer, readKeyUse, signedBytesOf } from './wire.ts';
 
 export interface Signer {
   readonly self: NodeId;
@@ -21,6 +22,8 @@ export interface Signer {
    * reached or a later message supersedes this one: to the engine, it is then lost on the way.
    */
   readonly sign: Sign;
+  /** Like `sign`, for a transaction in which the validator declares its readiness. An earlier release refuses it. */
+  signDeclaration(body: TransactionBody, answered: (signature: Result<Bytes, string>) => void): void;
   /** The authorisation of this node for its hello; null until the signer has given it. */
   readonly binding: Hello['validator'];
   /** Why there are no signatures at present; null if there are. */
@@ -51,6 +54,7 @@ export function openSigner(ports: SignerPorts): Signer {
   return {
     self,
     sign: (payload, signed) => signed(sign(key, payload)),
+    signDeclaration: (body, answered) => answered(ok(sign(key, signedBytesOf(body)))),
     binding: validatorBinding(key, self, chainId, publicKeyOf(nodeKey)),
     fault: null,
     close() {},
@@ -140,11 +144,11 @@ export function connectSigner(ports: SignerPorts, address: SignerAddress, extens
     );
   }
 
-  function ask(payload: Bytes, signed: (signature: Bytes) => void, onRefusal = lose): void {
+  function ask(payload: Bytes, signed: (signature: Bytes) => void, onRefusal = lose, frame = payload): void {
     const answered = (signature: Bytes): void =>
       verify(self, payload, signature) ? signed(signature) : lose('its signature is not valid');
     requests.push({ length: SIGNATURE_BYTES, answered, refused: onRefusal });
-    socket.write(encodeFrames([payload]));
+    socket.write(encodeFrames([frame]));
   }
 
   /**
@@ -199,6 +203,11 @@ export function connectSigner(ports: SignerPorts, address: SignerAddress, extens
     self,
     sign(payload, signed, audience) {
       if (fault === null) enqueue(payload, signed, audience);
+    },
+    signDeclaration(body, answered) {
+      if (fault !== null) return;
+      const signed = (signature: Bytes): void => answered(ok(signature));
+      ask(signedBytesOf(body), signed, reason => answered(err(reason)), declarationRequest(body));
     },
     request,
     hangUp(frame) {

@@ -101,6 +101,9 @@ export function openStandby(ports: StandbyPorts): Standby {
     sign(...request) {
       if (isPrimary) signer.sign(...request);
     },
+    signDeclaration(...request) {
+      if (isPrimary) signer.signDeclaration(...request);
+    },
     get binding() {
       return isPrimary ? signer.binding : null;
     },

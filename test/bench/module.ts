@@ -55,7 +55,8 @@ function packCopy(): LoadedModule {
 
 async function activate({ nodes }: BenchNetwork, { decide }: Voters, { hash, bundle }: LoadedModule): Promise<void> {
   for (const { home } of nodes) await installFile(bundleFile(home, hash), utf8(bundle));
-  const height = await decide(nodes[0]!.rpc, operationOf(proposeModule, { name: NAME, hash, from: 0 }));
+  await decide(nodes[0]!.rpc, operationOf(proposeModule, { name: NAME, hash, from: 0 }));
+  const height = await finalHeight(nodes[0]!);
   // Until then a node refuses its operations.
   for (const node of nodes) while ((await finalHeight(node)) < height) await pause(POLL_MS);
 }

@@ -248,8 +248,6 @@ it('members vote to change the power of a validator, and to add and remove one',
     expect(
       await expectRefusal(['validators', 'propose', 'remove', stranger, '--wallet', 'org0', ...at(), ...signing()]),
     ).toBe('UNKNOWN_VALIDATOR');
-    const large = ['validators', 'propose', 'add', stranger, '--name', 'far', '--member', 'org2', '--power', '3'];
-    expect(await expectRefusal([...large, '--wallet', 'org0', ...at(), ...signing()])).toBe('QUORUM_AWAY');
     const own = readFileSync(join(home, 'validator.txt'), 'utf8');
     const fifth = await send(
       ...['validators', 'propose', 'add', own, '--name', 'node4', '--member', 'org3', '--wallet', 'org0'],

@@ -16,7 +16,7 @@ import type { VotableEngine } from '../../ledger/types/epoch.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { put } from '../../modules/kv/rules/put.ts';
 import { fromBase64 } from '../../node/json.ts';
-import { createVoters } from '../support/voters.ts';
+import { createVoters, declarationsAt } from '../support/voters.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';
 import { expectApplied, makePayment, startLoad } from './load.ts';
@@ -84,7 +84,7 @@ export async function changeEngines(
   // The first payment has moved one unit, which this one moves back.
   const back = await makePayment({ ...network, senders: all.senders.slice(0, 2).reverse() }, rpc);
   const others = [early, late, back].map(each => each.transaction);
-  const chain = await expectApplied(network, sent, [...voters.sent, ...others]);
+  const chain = await expectApplied(network, sent, [...voters.sent, ...(await declarationsAt(rpc)), ...others]);
   await expectNoEvidence(nodes);
 
   appendFileSync(join(bySnapshot.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 4\n');

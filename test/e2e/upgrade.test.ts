@@ -15,7 +15,7 @@ import { sendOperations } from '../../modules/kv/client/send.ts';
 import { check } from '../../modules/kv/rules/check.ts';
 import { ABSENT } from '../../modules/kv/rules/key-value.ts';
 import { eventually } from '../support/wait-until.ts';
-import { expectRefusal, runCommand, startUserNetwork, type UserNetwork } from './command-line.ts';
+import { runCommand, startUserNetwork, type UserNetwork } from './command-line.ts';
 import { isHealthy } from './network.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -91,30 +91,21 @@ const proposing = (version: number) => [
   ...[...signing(), ...at(0)],
 ];
 
-/** Has a quorum vote for the next version of the rules, which applies with the last vote. */
-async function adopt(version: number): Promise<void> {
-  const { id } = (await runCommand(proposing(version))).json<{ id: string }>();
-  for (const wallet of ['org1', 'org2']) {
-    expect((await status(1)).rulesVersion).toBe(version - 1);
-    await runCommand(['validators', 'vote', id, '--wallet', wallet, ...signing(), ...at(1)]);
-  }
-  expect((await status(1)).rulesVersion).toBe(version);
-  const late = await runCommand(['validators', 'vote', id, '--wallet', 'org3', ...signing(), ...at(1)]);
-  expect(late.stderr).toMatch(/^error: UNKNOWN_PROPOSAL: .+ quorate node status .+ decided it/m);
-}
+const voting = (id: string, wallet: string) =>
+  runCommand(['validators', 'vote', id, '--wallet', wallet, ...signing(), ...at(1)]);
 
-it('new rules apply once a quorum has upgraded and voted, and stop only the node that was not upgraded', async () => {
-  expect(await expectRefusal(proposing(NEXT))).toBe('RELEASE_TOO_OLD');
-  for (const node of [1, 2, 3]) {
+it('new rules apply once a quorum has voted and upgraded, and stop only the node that was not upgraded', async () => {
+  const { id } = (await runCommand(proposing(NEXT))).json<{ id: string }>();
+  await voting(id, 'org1');
+  expect((await voting(id, 'org2')).stderr).toMatch(/has passed, and waits for .+node3 of org3 lacks version/s);
+  for (const node of [1, 2]) {
     await upgrade(node);
     await pay(0);
   }
   expect(await useNewOperation(1)).toBe('UNKNOWN_OPERATION');
-  await eventually('node0 knows the release of every peer', async () => {
-    const peers = await rpcClient({ urls: [network.urls[0]!] }).call('node_getPeers', {});
-    return peers.ok && peers.value.items.length === 3;
-  });
-  await adopt(NEXT);
+  await upgrade(3);
+  await eventually('the rules change', async () => (await status(1)).rulesVersion === NEXT);
+  expect((await voting(id, 'org3')).stderr).toMatch(/^error: UNKNOWN_PROPOSAL: .+ quorate node status .+ decided it/m);
   expect(await useNewOperation(1)).toBe('final');
   const { height } = await pay(1);
   await eventually('node0 stops', () => runningPid(network.homes[0]!) === null);

@@ -113,7 +113,7 @@ export const POS_MUTANTS: readonly Mutant[] = [
   {
     engine: 'pos',
     name: 'lets a validator keep its power after it was voted out',
-    file: 'ledger/system/validators/tally.ts',
+    file: 'ledger/system/validators/decision.ts',
     find: "'leftOut', time)",
     replace: "'open', time)",
     killedBy: ledger(

@@ -16,6 +16,7 @@ import type { Mutant } from './mutant.ts';
 import { PBFT_MUTANTS } from './pbft.ts';
 import { POS_MUTANTS } from './pos.ts';
 import { POW_MUTANTS } from './pow.ts';
+import { READINESS_MUTANTS } from './readiness.ts';
 import { ROOT, runTests, type Sandbox, sandbox, withMutant } from './sandbox.ts';
 import { SUCCESSION_MUTANTS } from './succession.ts';
 
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
   ...PAXOS_MUTANTS,
   ...HANDOVER_MUTANTS,
+  ...READINESS_MUTANTS,
   ...LOST_DISK_MUTANTS,
   ...CLOCK_MUTANTS,
   ...SUCCESSION_MUTANTS,

@@ -13,9 +13,9 @@ import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { compareText } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
-import type { MemberId, Millis, TransactionId } from '../../ledger/types/ids.ts';
+import type { MemberId, Millis, NodeId, TransactionId } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
+import type { IdentifiedTransaction, Operation, TransactionBody } from '../../ledger/types/transaction.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
 import { bytesOf, tokenAddressOf } from '../../modules/evm/rules/addresses.ts';
 import { call } from '../../modules/evm/rules/call.ts';
@@ -149,8 +149,12 @@ export function transactionOf(
   new DataView(salt.buffer).setUint32(0, number);
   const sender = model.accounts[organisation]!;
   const body = { chainId: CHAIN_ID, sender, validUntil: now + VALID_MS, salt, after: null, operations };
+  return signedBy(model, keyOf(ACCOUNT_KEYS_FROM + organisation), body);
+}
+
+/** For a transaction that is no transfer. */
+export function signedBy(model: LedgerModel, key: NodeId, body: TransactionBody): IdentifiedTransaction {
   const unsigned = identify({ body, signatures: [] });
-  const key = keyOf(ACCOUNT_KEYS_FROM + organisation);
   const signature = stubSign(key, scratchSigningBytes(CHAIN_ID, unsigned.id));
   const transaction = identify({ body, signatures: [{ key, signature }] });
   model.submitted.set(transaction.id, null);

@@ -1,4 +1,4 @@
-/** A vote on a module that operators install, and how its bundle comes into force at its height. */
+/** A vote on a module that operators install, and how its bundle comes into force. */
 
 import { entry } from '../../module/entry.ts';
 import { type ModuleVersion, moduleVersionFields } from '../../module/installed.ts';
@@ -6,6 +6,10 @@ import { type Context, done, type ModuleState, type Outcome, refuse } from '../.
 import { compareText } from '../../types/bytes.ts';
 import { ascending, list, struct } from '../../types/codec.ts';
 import type { Height } from '../../types/ids.ts';
+
+export interface ModuleChange extends ModuleVersion {
+  readonly type: 'module';
+}
 
 /** A node keeps each in memory, and checks before each block that it has them. */
 const MODULES_MAX = 64;
@@ -50,12 +54,12 @@ export function changeModule(context: Context, change: ModuleVersion): Outcome {
   return done;
 }
 
-/** Puts the versions of the next height in force. Only at the end of a block, so that none runs two of a module. */
-export function activateModules(state: ModuleState, height: Height): void {
+/** Takes these versions from the schedule, and lets the block after `height` run them. */
+export function activateModules(state: ModuleState, height: Height, isDue: (version: ModuleVersion) => boolean): void {
   const scheduled = scheduledModules.get(state) ?? [];
-  const due = scheduled.filter(({ from }) => from === height + 1);
+  const due = scheduled.filter(isDue).map(version => ({ ...version, from: height + 1 }));
   if (due.length === 0) return;
-  const later = scheduled.filter(each => !due.includes(each));
+  const later = scheduled.filter(version => !isDue(version));
   scheduledModules.set(state, later.length === 0 ? null : later);
   const kept = (activeModules.get(state) ?? []).filter(({ name }) => !due.some(each => each.name === name));
   activeModules.set(state, [...kept, ...due].sort(byName));

@@ -1,31 +1,23 @@
-import { type BlockContext, ledgerModule, type OpenBlock } from '../../module/module.ts';
-import { CONFIG_VOTED, MODULES_INSTALLED } from '../../rules-version.ts';
+import { ledgerModule } from '../../module/module.ts';
+import { activateScheduled } from './activation.ts';
 import { activeSet, setHistory } from './active-set.ts';
-import { activateModules, activeModules, moduleVersions, scheduledModules } from './module-change.ts';
-import { activateParameters } from './parameter-change.ts';
+import { declareReady } from './declare-ready.ts';
+import { activeModules, moduleVersions, scheduledModules } from './module-change.ts';
 import { parameters } from './parameters.ts';
-import { changedAt, openProposals, proposals } from './proposal.ts';
+import { changedAt, openProposals, proposals, unchecked } from './proposal.ts';
 import { propose } from './propose.ts';
 import { proposeEngine } from './propose-engine.ts';
 import { proposeEther } from './propose-ether.ts';
 import { proposeModule } from './propose-module.ts';
 import { proposeParameters } from './propose-parameters.ts';
 import { proposeReplacement } from './propose-replacement.ts';
+import { proposeUnchecked } from './propose-unchecked.ts';
+import { readiness } from './readiness.ts';
 import { adopted, genesisRules } from './rules.ts';
 import { succeed } from './succeed.ts';
 import { vote } from './vote.ts';
 import { epochs, schedule, votedValues } from './voted.ts';
 import { withdraw } from './withdraw.ts';
-
-function activateScheduled({ state, height, rulesVersion }: BlockContext): OpenBlock {
-  return {
-    add() {},
-    close() {
-      if (rulesVersion >= CONFIG_VOTED) activateParameters(state, height);
-      if (rulesVersion >= MODULES_INSTALLED) activateModules(state, height);
-    },
-  };
-}
 
 /** Votes of the current validators on the validator set, on who administers the network, and on how it runs. */
 export const validators = ledgerModule({
@@ -38,11 +30,13 @@ export const validators = ledgerModule({
     proposeParameters,
     proposeEngine,
     proposeModule,
+    proposeUnchecked,
     vote,
+    declareReady,
     withdraw,
     succeed,
   ],
-  openBlock: activateScheduled,
+  openBlock: context => ({ add() {}, close: () => activateScheduled(context) }),
   state: {
     'validators/set': {
       entry: activeSet,
@@ -51,12 +45,21 @@ export const validators = ledgerModule({
     'validators/since/<height>': { entry: setHistory, text: 'Every validator set that ever existed, kept for proofs.' },
     'validators/proposal/<transaction id>': { entry: proposals, text: 'A proposal, with the members in favour.' },
     'validators/open/<member>': { entry: openProposals, text: 'The ids of the proposals of a member.' },
+    'validators/unchecked/<transaction id>': {
+      entry: unchecked,
+      text: 'True for a proposal that `validators.proposeUnchecked` has made.',
+    },
+    'validators/readiness': {
+      entry: readiness,
+      text: 'For each change that has passed its vote and waits, the validators that have declared that they are ready.',
+    },
     'validators/changed/<target>': {
       entry: changedAt,
       text:
         "The height at which a vote last changed the target: a validator's `<public key>`, whether the account at " +
         'an `<address>` administers the network, the rules to a `<version>`, `ether/<symbol>`, `module/<name>`, ' +
-        '`network/engine` or `network/<parameter>`. For a `<member>`, ' +
+        '`network/engine` or `network/<parameter>`. For `network/readiness`, the height of the last change that ' +
+        'validators had to be ready for. For a `<member>`, ' +
         'the height at which an account of another member last changed who represents it.',
     },
     'validators/genesisRules': {
@@ -84,7 +87,7 @@ export const validators = ledgerModule({
     'validators/modules': { entry: activeModules, text: 'The installed modules that the next block runs, by name.' },
     'validators/scheduledModules': {
       entry: scheduledModules,
-      text: 'The versions of installed modules that are decided, and wait for their heights.',
+      text: 'The versions of installed modules that are decided, and wait for their heights and the validators.',
     },
     'validators/module/<name>': {
       entry: moduleVersions,
@@ -97,8 +100,11 @@ export const validators = ledgerModule({
   },
   events: {
     'validators.changed': { proposal: 'hash', change: 'text', concerns: 'text' },
+    'validators.lapsed': { proposal: 'hash', code: 'text' },
     'validators.leftOut': { validator: 'publicKey', name: 'text' },
+    'validators.passed': { proposal: 'hash', change: 'text', concerns: 'text' },
     'validators.proposed': { proposal: 'hash', change: 'text', concerns: 'text' },
+    'validators.ready': { validator: 'publicKey', subject: 'text' },
     'validators.scheduled': { from: 'height' },
     'validators.voted': { proposal: 'hash', member: 'member', inFavour: 'number', needed: 'number' },
     'validators.voteWithdrawn': { proposal: 'hash', member: 'member' },
@@ -146,6 +152,10 @@ export const validators = ledgerModule({
     TOO_MANY_PROPOSALS: {
       text: 'the member has the maximum number of open proposals',
       concerns: "the sender's member",
+    },
+    TOO_MANY_AWAITED: {
+      text: 'the maximum number of proposals have passed, and wait for the validators to be ready',
+      concerns: 'the maximum number',
     },
     MOVES_TOO_MUCH_POWER: {
       text: 'a third of the voting power or more would change at once',

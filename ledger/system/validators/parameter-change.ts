@@ -124,14 +124,15 @@ export function changeParameters(context: Context, change: ParameterChange): Out
 
 const isOfContracts = ({ name }: ParameterValue): boolean => name.startsWith('contracts.');
 
-/** Puts the values of the next height in force. Only at the end of a block, so that none has two values of anything. */
-export function activateParameters(state: ModuleState, height: Height): void {
+/** Puts the values of the next height in force, and returns them. */
+export function activateParameters(state: ModuleState, height: Height): readonly ParameterValue[] {
   const [due, ...later] = schedule.get(state) ?? [];
-  if (due?.from !== height + 1) return;
+  if (due?.from !== height + 1) return [];
   schedule.set(state, later.length === 0 ? null : later);
   const others = due.values.filter(value => !isOfContracts(value));
   if (others.length > 0) votedValues.set(state, mergeValues(votedValues.get(state) ?? [], others));
   // Contracts run at past heights too, with nothing but the state.
   if (others.length < due.values.length)
     parameters.set(state, withValues({ contracts: parametersOf(state) }, due.values).contracts);
+  return due.values;
 }

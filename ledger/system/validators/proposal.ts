@@ -1,9 +1,9 @@
 import { entry } from '../../module/entry.ts';
-import type { ModuleState } from '../../module/operation.ts';
+import type { Context, ModuleState } from '../../module/operation.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { assert } from '../../types/assert.ts';
 import { compareText, equalBytes } from '../../types/bytes.ts';
-import { ascending, encode, list, struct } from '../../types/codec.ts';
+import { ascending, bool, encode, list, struct } from '../../types/codec.ts';
 import {
   type Height,
   hash,
@@ -15,6 +15,7 @@ import {
   timestamp,
 } from '../../types/ids.ts';
 import { VALIDATORS_MAX } from '../../types/validator.ts';
+import { activeSet } from './active-set.ts';
 import { type Change, change, changeTargets } from './change.ts';
 
 /** Seven days: enough time for people to vote, but too short for a forgotten proposal to be accepted by surprise. */
@@ -48,6 +49,9 @@ export const proposals = entry(
 
 export const openProposals = entry(list(hash, OPEN_PROPOSALS_MAX), (member: MemberId) => `validators/open/${member}`);
 
+/** Present for a proposal that `validators.proposeUnchecked` has made. */
+export const unchecked = entry(bool, (id: TransactionId) => `validators/unchecked/${id}`);
+
 /**
  * Height at which a vote last changed a validator or an account, or another member last changed who represents a
  * member.
@@ -61,11 +65,26 @@ export const changedAt = entry(height, (target: string) => `validators/changed/$
 export function findOpenProposal(state: StateReader, id: TransactionId, time: Millis): Proposal | null {
   const proposal = proposals.get(state, id);
   if (proposal === null || proposal.expires < time) return null;
-  const { change, height } = proposal;
-  const concerned = [...changeTargets(change)];
-  if (change.type === 'add') concerned.push(change.member);
-  if (change.type === 'replace') concerned.push(change.newKey);
-  return concerned.some(key => (changedAt.get(state, key) ?? 0) > height) ? null : proposal;
+  return concernedBy(proposal.change).some(key => (changedAt.get(state, key) ?? 0) > proposal.height) ? null : proposal;
+}
+
+function concernedBy(change: Change): readonly string[] {
+  if (change.type === 'add') return [change.key, change.member];
+  return change.type === 'replace' ? [change.key, change.newKey] : changeTargets(change);
+}
+
+/** Returns the open proposals of the members that have validators, in the order of the set. */
+export function proposalsOfValidators(state: StateReader, time: Millis): Map<TransactionId, Proposal> {
+  const members = new Set(activeSet.get(state)!.validators.map(({ member }) => member));
+  const ids = [...members].flatMap(member => openProposals.get(state, member) ?? []);
+  const found = ids.map(id => [id, findOpenProposal(state, id, time)] as const);
+  return new Map(found.filter((each): each is readonly [TransactionId, Proposal] => each[1] !== null));
+}
+
+/** {@link changedAt} cannot tell which proposals of this block came before the change. */
+export function endProposalsOn({ state, time }: Pick<Context, 'state' | 'time'>, targets: readonly string[]): void {
+  for (const [id, proposal] of proposalsOfValidators(state, time))
+    if (concernedBy(proposal.change).some(key => targets.includes(key))) removeProposal(state, id);
 }
 
 /** Returns the ids of a member's open proposals. Deletes closed ones from the state. */
@@ -78,6 +97,8 @@ function dropClosed(state: ModuleState, member: MemberId, time: Millis): readonl
   return open;
 }
 
+export const isSameChange = (a: Change, b: Change): boolean => equalBytes(encode(change, a), encode(change, b));
+
 /** Returns the member's open proposal of the same change, or null. */
 export function findSameProposal(
   state: ModuleState,
@@ -85,10 +106,9 @@ export function findSameProposal(
   proposed: Change,
   time: Millis,
 ): TransactionId | null {
-  const encoded = encode(change, proposed);
   const isSame = (id: TransactionId) => {
     const open = findOpenProposal(state, id, time);
-    return open !== null && equalBytes(encode(change, open.change), encoded);
+    return open !== null && isSameChange(open.change, proposed);
   };
   return openProposals.get(state, member)?.find(isSame) ?? null;
 }

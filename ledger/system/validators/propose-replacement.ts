@@ -1,7 +1,6 @@
-import { operation, refuse } from '../../module/operation.ts';
+import { operation } from '../../module/operation.ts';
 import { REPLACEMENTS_SINCE } from '../../rules-version.ts';
 import { struct } from '../../types/codec.ts';
-import { activeSet, findValidator } from './active-set.ts';
 import { replacementFields } from './change.ts';
 import { PROPOSAL_REFUSALS, proposeChange } from './propose.ts';
 
@@ -15,9 +14,5 @@ export const proposeReplacement = operation({
   usesReserve: true,
   schema: struct(replacementFields),
   refusals: ['NOT_YOUR_VALIDATOR', ...PROPOSAL_REFUSALS],
-  apply(context, { key, newKey }) {
-    const validator = findValidator(activeSet.get(context.state)!.validators, key);
-    if (validator !== null && validator.member !== context.sender.member) return refuse('NOT_YOUR_VALIDATOR', key);
-    return proposeChange(context, { type: 'replace', key, newKey });
-  },
+  apply: (context, { key, newKey }) => proposeChange(context, { type: 'replace', key, newKey }),
 });

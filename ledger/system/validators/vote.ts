@@ -1,8 +1,8 @@
 import { operation, refuse } from '../../module/operation.ts';
 import { struct } from '../../types/codec.ts';
 import { hash } from '../../types/ids.ts';
+import { castVote, VOTE_REFUSALS } from './decision.ts';
 import { findOpenProposal } from './proposal.ts';
-import { castVote, VOTE_REFUSALS } from './tally.ts';
 
 /** Votes for an open proposal on behalf of the sender's member. */
 export const vote = operation({

@@ -1,6 +1,8 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import type { ModuleApi } from '../../../node/module.ts';
 import { hostIn } from '../bundle/folder.ts';
+import { createTrial } from '../client/upgrade-trial.ts';
+import type { LoadedModule } from '../realm/load.ts';
 import { type Installations, startInstallations } from './installations.ts';
 import { installedKinds } from './kinds.ts';
 import { queryMethod } from './query.ts';
@@ -12,6 +14,7 @@ export const installedApi: ModuleApi = {
   name,
   rulesIn: home =>
     ledgerModule({ name, uses: [], operations: [], state: {}, events: {}, refusals: {}, host: hostIn(home) }),
+  checkVersion: (module, next, running) => createTrial(module, next as LoadedModule, running as LoadedModule | null),
   kindsOf: installedKinds,
   start: startInstallations,
   methods({ chain, state, node, services }) {

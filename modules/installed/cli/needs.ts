@@ -3,9 +3,8 @@ import { everyItem } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import type { ModuleVersion } from '../../../ledger/module/installed.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
-import { activeSet } from '../../../ledger/system/validators/active-set.ts';
 import { activeModules, moduleVersions, scheduledModules } from '../../../ledger/system/validators/module-change.ts';
-import { findOpenProposal, openProposals } from '../../../ledger/system/validators/proposal.ts';
+import { proposalsOfValidators } from '../../../ledger/system/validators/proposal.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 
@@ -24,10 +23,7 @@ const needOf =
 
 export function needsIn(state: StateReader, now: Millis): Need[] {
   const running = activeModules.get(state) ?? [];
-  const members = new Set(activeSet.get(state)?.validators.map(({ member }) => member));
-  const changes = [...members]
-    .flatMap(member => openProposals.get(state, member) ?? [])
-    .flatMap(id => findOpenProposal(state, id, now)?.change ?? []);
+  const changes = Array.from(proposalsOfValidators(state, now).values(), ({ change }) => change);
   return [
     ...running.map(needOf('running')),
     ...(scheduledModules.get(state) ?? []).map(needOf('scheduled')),

@@ -42,7 +42,10 @@ export function registerProposeModule(group: Command): void {
     .addOption(fromHeightOption('that runs it'))
     .addHelpText(
       'after',
-      paragraph('A node that has not installed the bundle stops before that block, until its operator has.'),
+      paragraph(
+        'It runs once a quorum of the validators has installed it, and has tried it on the stored values; --anyway ' +
+          'leaves out that trial. Any other node stops before its first block, until its operator has installed it.',
+      ),
     )
     .addHelpText('after', '\nExample:\n  quorate validators propose module counter.js --wallet org0')
     .action(propose);

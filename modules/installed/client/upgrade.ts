@@ -12,12 +12,12 @@ import {
   prefixOf,
 } from '../rules/declarations.ts';
 
-interface Running {
+export interface Running {
   readonly declarations: Declarations;
   readonly examples: readonly Example[];
 }
 
-interface Next {
+export interface Next {
   readonly declarations: Declarations;
   readonly attempt: Attempt;
 }
@@ -45,7 +45,11 @@ function canRead(read: Shape, written: Shape): boolean {
   });
 }
 
-function exampleProblem({ migration, input, output }: Example, now: DeclaredEntry, next: Next): string | null {
+export function exampleProblem(
+  { migration, input, output }: Omit<Example, 'entry'>,
+  now: DeclaredEntry,
+  next: Next,
+): string | null {
   const found = next.attempt(now.key, migration, input);
   if (migration === null)
     return !found.ok || found.value === output
@@ -58,10 +62,14 @@ function exampleProblem({ migration, input, output }: Example, now: DeclaredEntr
     : `migration ${migration + 1} of ${now.key} no longer converts ${JSON.stringify(input)} to ${expected}; leave it as it was, and append another`;
 }
 
-function entryProblem(before: DeclaredEntry, examples: readonly Example[], next: Next): string | null {
-  const now = next.declarations.state.find(
+/** Returns the entry of the next version that has the same keys. */
+export const successorOf = (before: DeclaredEntry, { declarations }: Next): DeclaredEntry | undefined =>
+  declarations.state.find(
     ({ key }) => prefixOf(key) === prefixOf(before.key) && key.includes('<') === before.key.includes('<'),
   );
+
+function entryProblem(before: DeclaredEntry, examples: readonly Example[], next: Next): string | null {
+  const now = successorOf(before, next);
   if (now === undefined) return `it does not declare ${before.key}, whose values could not be read any more`;
   if (now.isListed !== before.isListed)
     return `${now.key} changes between entry and listedEntry, so its list would be wrong; use a new entry beside it`;
@@ -92,16 +100,24 @@ function tableProblem(before: DeclaredTable, earlier: Declarations, next: Declar
     : `the table ${now.name} changes its key, or loses events or columns; a table can only gain them`;
 }
 
-/** Throws UPGRADE_UNSAFE. */
-export function checkUpgrade({ declarations: running, examples }: Running, next: Next): void {
+/** Returns what the declarations and examples show to be wrong, without any stored value. */
+export function upgradeProblem({ declarations: running, examples }: Running, next: Next): string | null {
   const problems = [
     ...running.state.map(entry => entryProblem(entry, examples, next)),
     ...running.tables.map(table => tableProblem(table, running, next.declarations)),
   ].filter(problem => problem !== null);
-  if (problems.length === 0) return;
-  throw new FaultError({
+  return problems.length === 0 ? null : problems.join('; ');
+}
+
+export const upgradeUnsafe = (name: string, problem: string): FaultError =>
+  new FaultError({
     code: 'UPGRADE_UNSAFE',
-    message: `this version of ${running.name} cannot follow the one that runs: ${problems.join('; ')}`,
+    message: `this version of ${name} cannot follow the one that runs: ${problem}`,
     hint: 'change that, and pack it again; "Upgrades" in modules/installed/README.md has an example',
   });
+
+/** Throws UPGRADE_UNSAFE. */
+export function checkUpgrade(running: Running, next: Next): void {
+  const problem = upgradeProblem(running, next);
+  if (problem !== null) throw upgradeUnsafe(running.declarations.name, problem);
 }

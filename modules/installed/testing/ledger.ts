@@ -14,10 +14,11 @@ import { moduleNameOf } from '../../../ledger/module/installed.ts';
 import { fromJson, toJson } from '../../../ledger/module/json.ts';
 import { ROLES } from '../../../ledger/module/operation.ts';
 import { nextState } from '../../../ledger/next-state.ts';
-import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
+import { READINESS_DECLARED, RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { members } from '../../../ledger/system/members/module.ts';
 import { tokens } from '../../../ledger/system/tokens/module.ts';
 import { balanceOf } from '../../../ledger/system/tokens/token.ts';
+import { declarationBody } from '../../../ledger/system/validators/declare-ready.ts';
 import { validators } from '../../../ledger/system/validators/module.ts';
 import { proposeModule } from '../../../ledger/system/validators/propose-module.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -27,12 +28,18 @@ import type { Hash, Height, Millis, PublicKey } from '../../../ledger/types/ids.
 import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import { shapeOf } from '../../../ledger/types/shape.ts';
-import { type Operation, SALT_BYTES, SIGNATURE_BYTES } from '../../../ledger/types/transaction.ts';
+import {
+  type Operation,
+  SALT_BYTES,
+  SIGNATURE_BYTES,
+  type TransactionBody,
+} from '../../../ledger/types/transaction.ts';
 import { collections } from '../../collections/rules/module.ts';
 import { kv } from '../../kv/rules/module.ts';
 import { supply } from '../../supply/rules/module.ts';
 import type { Query } from '../client/definitions.ts';
-import { checkUpgrade } from '../client/upgrade.ts';
+import { upgradeUnsafe } from '../client/upgrade.ts';
+import { createTrial } from '../client/upgrade-trial.ts';
 import type { LoadedModule, QueryFailure } from '../realm/load.ts';
 
 const MEMBERS = ['org0', 'org1', 'org2', 'org3'] as const;
@@ -84,6 +91,8 @@ export interface TestReceipt extends Receipt {
 export class MemoryLedger {
   readonly #rules: Rules;
   readonly #installed = new Map<Hash, LoadedModule>();
+  /** That blocks have written: the state cannot list them. */
+  readonly #keys = new Set<string>();
   #state: BlockState;
   #waitedMs = 0;
 
@@ -119,26 +128,35 @@ export class MemoryLedger {
   activate(module: LoadedModule): void {
     const { hash, declarations } = module;
     const running = this.#running(declarations.name);
-    if (running !== undefined) checkUpgrade({ ...running, examples: running.examples() }, module);
+    const trial = createTrial(declarations.name, module, running ?? null);
+    const stored = [...this.#keys].filter(key => moduleNameOf(key) === declarations.name);
+    const problems = stored.values().map(key => trial.problemOf(key, this.#state.tree.get(key)!));
+    const problem = trial.problem ?? problems.find(each => each !== null);
+    if (problem) throw upgradeUnsafe(declarations.name, problem);
     this.#installed.set(hash, module);
     this.send('org0', operationOf(proposeModule, { name: declarations.name, hash, from: 0 }));
+    if (this.#state.rulesVersion < READINESS_DECLARED) return;
+    const key = keyOf('validator');
+    const payload = { validator: key, subject: `${declarations.name} ${hash}`, height: this.height };
+    this.#record(declarationBody(this.#rules.chainId, this.time + BLOCK_INTERVAL_MS, payload), key);
   }
 
   /** Records a transaction in a block of its own. Throws if no block could have it, as a node would refuse it. */
   send(member: TestMember, ...operations: readonly Operation[]): TestReceipt {
-    const time = this.time + BLOCK_INTERVAL_MS;
-    const { chainId } = this.#rules;
-    const transaction = identify({
-      body: {
-        chainId,
-        sender: addressOf(member),
-        validUntil: time,
-        salt: new Uint8Array(SALT_BYTES),
-        after: null,
-        operations,
-      },
-      signatures: [{ key: keyOf(member), signature: new Uint8Array(SIGNATURE_BYTES) }],
-    });
+    const body = {
+      chainId: this.#rules.chainId,
+      sender: addressOf(member),
+      validUntil: this.time + BLOCK_INTERVAL_MS,
+      salt: new Uint8Array(SALT_BYTES),
+      after: null,
+      operations,
+    };
+    return this.#record(body, keyOf(member));
+  }
+
+  #record(body: TransactionBody, key: PublicKey): TestReceipt {
+    const time = body.validUntil;
+    const transaction = identify({ body, signatures: [{ key, signature: new Uint8Array(SIGNATURE_BYTES) }] });
     const execution = new BlockExecution(this.#rules, this.#state, time);
     const receipt = execution.applyTransaction(transaction);
     if (!receipt.ok) {
@@ -152,6 +170,7 @@ export class MemoryLedger {
     const { weight } = execution.lastWork();
     const executed = execution.finish();
     this.#state = nextState(this.#rules, this.#state, executed, { time, proposer: keyOf('validator'), seal: EMPTY });
+    for (const [changed, value] of executed.changes) this.#keys[value === null ? 'delete' : 'add'](changed);
     this.#waitedMs = 0;
     return { ...receipt.value, weight, failure: (executed.failures[0]?.error as Error | undefined)?.message ?? null };
   }

@@ -5,7 +5,6 @@ import {
   cardId,
   contextOf,
   integer,
-  isChecked,
   paragraph,
   parseHash,
   printable,
@@ -25,12 +24,12 @@ import { addAccount } from '../../../ledger/system/members/add-account.ts';
 import { addMember } from '../../../ledger/system/members/add-member.ts';
 import { addNode } from '../../../ledger/system/members/add-node.ts';
 import { addPrefix } from '../../../ledger/system/members/add-prefix.ts';
-import { propose } from '../../../ledger/system/validators/propose.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { TOTAL_POWER_MAX } from '../../../ledger/types/validator.ts';
-import { ANYWAY_OPTION, checkQuorumConnected } from '../../validators/cli/quorum-check.ts';
+import { sendChange } from '../../validators/cli/propose.ts';
+import { ANYWAY_OPTION } from '../../validators/cli/review.ts';
 
 interface CardOptions extends SendOptions {
   readonly id?: Hash;
@@ -93,13 +92,7 @@ export function registerProposeCard(proposals: Command): void {
       const { member, validatorKey: key } = card;
       if (key === null) throw usageError(`${path} has no validator key`, 'a member with an observer needs no proposal');
       const change = { type: 'add', key, name: member, member, power: options.power } as const;
-      return send(contextOf(command), options, async context => {
-        if (isChecked(options)) {
-          await checkAdmitted(context.rpc, card);
-          await checkQuorumConnected(context, { ...change, key: publicKeyText(key) });
-        }
-        return [operationOf(propose, { change })];
-      });
+      return sendChange(command, options, change, ({ rpc }) => checkAdmitted(rpc, card));
     });
 }
 

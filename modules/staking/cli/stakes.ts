@@ -1,7 +1,7 @@
 /** Reads stakes from the state of the ledger, and converts evidence from a node into the form that the ledger takes. */
 
 import { type ChainInfo, parseKey, usageError } from '../../../cli/module.ts';
-import type { Evidence } from '../../../client/api.ts';
+import type { Evidence, ProposalState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import { fetchEntry } from '../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
@@ -19,7 +19,6 @@ import type { Address } from '../../../ledger/types/address.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { type BlockId, HASH_LENGTH, type MemberId, type PublicKey } from '../../../ledger/types/ids.ts';
-import type { SetChange } from '../../validators/cli/quorum-check.ts';
 
 /** Throws STAKING_OFF if the network does not use staking. */
 export const fetchStakingParams = async (rpc: Rpc): Promise<StakingParams> =>
@@ -52,7 +51,7 @@ export async function changeByStake(
   key: PublicKey,
   stake: Stake,
   { account, amount, forGood }: { readonly account: Address; readonly amount: bigint; readonly forGood: boolean },
-): Promise<SetChange> {
+): Promise<ProposalState['change']> {
   const { member, name, bonds } = stake;
   const remaining = bonds.filter(bond => bond.amount > (bond.account === account ? -amount : 0n));
   const isAbandoned =

@@ -33,7 +33,7 @@ import { slash } from '../../../ledger/system/staking/slash.ts';
 import { unbond } from '../../../ledger/system/staking/unbond.ts';
 import { withdraw } from '../../../ledger/system/staking/withdraw.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { ANYWAY_OPTION, checkQuorumConnected } from '../../validators/cli/quorum-check.ts';
+import { checkQuorumReady } from '../../validators/cli/readiness.ts';
 import { changeByStake, equivocationIn, fetchStakingParams, hasNoRewards, requireStaking, stakeOf } from './stakes.ts';
 
 interface AmountOptions extends SendOptions {
@@ -122,7 +122,7 @@ function registerAmounts(staking: Command): void {
     withSendOptions(staking.command(`${name} <key>`).description(description))
       .requiredOption('--amount <amount>', 'how much of the staking token')
       .requiredOption('--wallet <name>', 'the wallet that signs')
-      .option(...ANYWAY_OPTION)
+      .option('--anyway', 'continue even if too few validators seem to be running to make blocks afterwards')
       .addHelpText('after', `\nExample:\n  quorate staking ${name} ed25519:0a1b… --amount 250 --wallet alice`)
       .action(
         sendAction(async (context: SigningContext<AmountOptions>, key: string) => {
@@ -139,7 +139,7 @@ function registerAmounts(staking: Command): void {
               amount: operation === bond ? amount : -amount,
               forGood: options.forGood === true,
             });
-            if (isChecked(options)) await checkQuorumConnected(context, change);
+            if (isChecked(options)) await checkQuorumReady(context, change);
           }
           return [operationOf(operation, { validator, amount })];
         }),

@@ -1,17 +1,10 @@
 import * as v from 'valibot';
-import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
-import type { RegisteredValidator } from '../../../ledger/system/validators/active-set.ts';
-import type { Change } from '../../../ledger/system/validators/change.ts';
-import { change } from '../../../ledger/system/validators/change.ts';
-import { findOpenProposal } from '../../../ledger/system/validators/proposal.ts';
+import { findOpenProposal, unchecked } from '../../../ledger/system/validators/proposal.ts';
 import { tallyOf } from '../../../ledger/system/validators/tally.ts';
-import { VOTABLE_ENGINES } from '../../../ledger/types/epoch.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import {
-  addressText,
-  annotated,
   type ChainReader,
   countNumber,
   entriesPage,
@@ -19,7 +12,6 @@ import {
   formatTimestamp,
   hashText,
   heightNumber,
-  keyText,
   type Method,
   type ModuleApi,
   memberText,
@@ -30,56 +22,16 @@ import {
   notFinalYet,
   pageObject,
   pageParams,
-  presentValue,
   runInTurn,
   type StateReader,
   showing,
-  textLike,
   timeText,
-  type ValueOf,
 } from '../../../node/module.ts';
 import { getActivity } from './activity.ts';
-import { getParameters, valueObject } from './parameters.ts';
+import { getParameters } from './parameters.ts';
+import { listAwaited, pollReadiness } from './readiness.ts';
+import { changeObject, presentChange, presentValidator, uncheckedFlag, validatorObject } from './schemas.ts';
 import { formerValidators, validatorsAt } from './sets.ts';
-
-const validatorObject = named(
-  'ValidatorState',
-  'A validator with its voting power, and the member that runs it.',
-  v.object({ key: keyText, power: countNumber, member: memberText, name: textLike('node0') }),
-);
-
-const present = ({ key, power, member, name }: RegisteredValidator) => ({
-  key: publicKeyText(key),
-  power,
-  member,
-  name,
-});
-
-const changeObject = v.union([
-  extended(validatorObject, { type: v.literal('add') }),
-  v.object({ type: v.literal('power'), key: keyText, power: countNumber }),
-  v.object({ type: v.literal('remove'), key: keyText }),
-  v.object({
-    type: v.literal('administrator'),
-    account: annotated(addressText, { brand: null }),
-    administers: v.boolean(),
-  }),
-  v.object({ type: v.literal('rules'), version: countNumber }),
-  v.object({ type: v.literal('ether'), token: textLike('QRT') }),
-  v.object({ type: v.literal('replace'), key: keyText, newKey: keyText }),
-  v.object({
-    type: v.literal('parameters'),
-    values: v.array(valueObject),
-    from: note('The first height with the values; 0 for the one after the deciding vote.', heightNumber),
-  }),
-  v.object({ type: v.literal('engine'), engine: v.picklist(VOTABLE_ENGINES) }),
-  v.object({
-    type: v.literal('module'),
-    name: textLike('counter'),
-    hash: note('SHA-256 of its bundle.', hashText),
-    from: note('The first height that runs it; 0 for the one after the deciding vote.', heightNumber),
-  }),
-]);
 
 const proposalObject = named(
   'ProposalState',
@@ -87,6 +39,7 @@ const proposalObject = named(
   v.object({
     id: hashText,
     change: changeObject,
+    isUnchecked: uncheckedFlag,
     proposer: memberText,
     until: timeText,
     votes: note('The members that voted for it.', v.array(memberText)),
@@ -95,13 +48,13 @@ const proposalObject = named(
   }),
 );
 
-const presentChange = (value: Change) => presentValue(change, value) as ValueOf<typeof changeObject>;
-
 export const validatorsApi: ModuleApi = {
   name: 'validators',
-  methods: ({ state, chain }) => [
+  methods: ({ state, chain, services }) => [
     list(state),
     listProposals(state, chain),
+    listAwaited(state, chain),
+    pollReadiness(services),
     getParameters(state, chain),
     getActivity(state, chain),
   ],
@@ -126,7 +79,7 @@ function list(state: StateReader): Method {
       const all = found.value;
       const { items, next } = memoryPage(all, each => each.key, request);
       const totalPower = all.reduce((sum, each) => sum + each.power, 0);
-      return ok({ items: items.map(present), next, height: at, totalPower });
+      return ok({ items: items.map(presentValidator), next, height: at, totalPower });
     },
   });
 }
@@ -152,6 +105,7 @@ function listProposals(state: StateReader, chain: ChainReader): Method {
           return {
             id,
             change: presentChange(change),
+            isUnchecked: unchecked.get(view, id as TransactionId) !== null,
             proposer,
             until: formatTimestamp(expires),
             votes,

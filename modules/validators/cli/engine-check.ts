@@ -1,13 +1,10 @@
-/** Says what a network tolerates under another engine, and refuses a move after which it would stand still. */
+/** Says what a network tolerates under another engine. */
 
-import { isChecked, type SigningContext } from '../../../cli/module.ts';
-import type { NodeInfo, ValidatorState } from '../../../client/api.ts';
-import { everyItem } from '../../../client/reading/pages.ts';
+import type { SigningContext } from '../../../cli/module.ts';
 import { toleratesLess } from '../../../ledger/system/validators/engine-change.ts';
 import { CERTIFICATE_RULES, quorumForEngine } from '../../../ledger/types/certificate.ts';
 import { isVotableEngine } from '../../../ledger/types/epoch.ts';
-import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { powerOf } from './quorum-check.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
 
 const isByzantine = (engine: string): boolean => CERTIFICATE_RULES.get(engine)?.faultModel === 'byzantine';
 
@@ -39,44 +36,9 @@ function showTolerance({ output }: SigningContext, from: string, to: string, tot
     );
 }
 
-function checkNoStandby({ standbyRole }: NodeInfo, engine: string): void {
-  if (standbyRole === undefined || isByzantine(engine)) return;
-  throw new FaultError({
-    code: 'STANDBY_PAIR',
-    message: `this node is the ${standbyRole} of a standby pair, which gets no signatures under ${engine}`,
-    hint:
-      'stop the standby, remove validator.standby from the configuration of the primary and restart it; ' +
-      'every other member with a pair has to do the same before it votes',
-  });
-}
-
-function checkQuorumVoting(silent: readonly string[], validators: readonly ValidatorState[], engine: string): void {
-  const isVoting = ({ key }: ValidatorState) => !silent.includes(key);
-  const needed = quorumForEngine(engine)(powerOf(validators));
-  const present = powerOf(validators.filter(isVoting));
-  if (present >= needed) return;
-  const away = validators.filter(validator => !isVoting(validator)).map(({ name, member }) => `${name} of ${member}`);
-  throw new FaultError({
-    code: 'QUORUM_AWAY',
-    message:
-      `this change could stop the network: under ${engine} a block needs a voting power of ${needed}, and the ` +
-      `validators that are connected to this node and vote have ${present}, itself included; the others: ` +
-      away.join(', '),
-    hint:
-      'start those first, and wait until their nodes are ready; ' +
-      'if they vote and are connected to the others, give --anyway',
-  });
-}
-
-/** Throws STANDBY_PAIR and QUORUM_AWAY, unless --anyway is given. */
 export async function reviewEngineChange(context: SigningContext, engine: string): Promise<void> {
-  const { rpc, chainInfo, options } = context;
+  const { rpc, chainInfo } = context;
   // The ledger refuses these.
   if (!isVotableEngine(chainInfo.engine) || chainInfo.engine === engine) return;
-  const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
-  showTolerance(context, chainInfo.engine, engine, powerOf(validators));
-  if (!isChecked(options)) return;
-  const self = unwrap(await rpc.call('node_getInfo', {}));
-  checkNoStandby(self, engine);
-  checkQuorumVoting(unwrap(await rpc.call('node_pollValidators', {})).silent, validators, engine);
+  showTolerance(context, chainInfo.engine, engine, unwrap(await rpc.call('validator_list', {})).totalPower);
 }

@@ -1,13 +1,7 @@
 import { type Fields, fieldsOf, type ModuleCli, NOT_ASKED, NOT_KNOWN } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
-import type { Change } from '../../../ledger/system/validators/change.ts';
-import { propose } from '../../../ledger/system/validators/propose.ts';
-import { proposeEngine } from '../../../ledger/system/validators/propose-engine.ts';
-import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts';
-import { proposeModule } from '../../../ledger/system/validators/propose-module.ts';
-import { proposeParameters } from '../../../ledger/system/validators/propose-parameters.ts';
-import { proposeReplacement } from '../../../ledger/system/validators/propose-replacement.ts';
+import { PROPOSING } from '../../../ledger/system/validators/proposed-change.ts';
 import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -23,9 +17,11 @@ export const validatorsCli: ModuleCli = {
     UNKNOWN_PROPOSAL:
       'if quorate validators list or parameters shows the change, or quorate node status the new rulesVersion, ' +
       'the others have decided it, and there is nothing left to do; otherwise it was withdrawn, has expired, or ' +
-      'what it concerns was changed since: for a new validator, see quorate members accounts, then propose it again',
+      'what it concerns was changed since: see quorate module list, or for a new validator quorate members accounts, ' +
+      'then propose it again',
     ALREADY_PROPOSED: 'the others have to vote for it: see quorate validators proposals',
     TOO_MANY_PROPOSALS: 'withdraw one of them: see quorate validators proposals and quorate validators withdraw',
+    TOO_MANY_AWAITED: 'see what the others wait for with quorate validators proposals, or have one withdrawn',
     ALREADY_VOTED: 'your member has already voted: now others have to',
     ETHER_CHOSEN: 'use other tokens as ERC-20 contracts: see quorate evm show',
     UNKNOWN_PARAMETER: SEE_PARAMETERS,
@@ -46,14 +42,8 @@ export const validatorsCli: ModuleCli = {
   referredFields: changeVotedOn,
 };
 
-/** By the kinds of the operations that each propose one type of change. */
-const CHANGE_TYPES: ReadonlyMap<string, Change['type']> = new Map([
-  [proposeReplacement.kind, 'replace'],
-  [proposeEther.kind, 'ether'],
-  [proposeParameters.kind, 'parameters'],
-  [proposeEngine.kind, 'engine'],
-  [proposeModule.kind, 'module'],
-]);
+/** By the kinds of the operations that propose. */
+const CHANGE_TYPES = new Map(PROPOSING.map(([{ kind }, type]) => [kind, type]));
 
 async function changeVotedOn({ kind, proposal }: Fields, rpc: Rpc | null): Promise<Fields | null> {
   if (kind !== vote.kind && kind !== withdraw.kind) return null;
@@ -61,8 +51,9 @@ async function changeVotedOn({ kind, proposal }: Fields, rpc: Rpc | null): Promi
   const known = await fetchTransaction(rpc, proposal as TransactionId);
   if (!known.ok) return { change: NOT_KNOWN };
   // The id stays with the last one, if the transaction has decided others at once.
-  const proposing = known.value.body.operations.findLast(({ kind }) => kind === propose.kind || CHANGE_TYPES.has(kind));
+  const proposing = known.value.body.operations.findLast(({ kind }) => CHANGE_TYPES.has(kind));
   if (proposing === undefined) return null;
   const { kind: _, ...fields } = fieldsOf(proposing, []);
-  return proposing.kind === propose.kind ? fields : { change: { type: CHANGE_TYPES.get(proposing.kind), ...fields } };
+  const type = CHANGE_TYPES.get(proposing.kind);
+  return type ? { change: { type, ...fields } } : fields;
 }

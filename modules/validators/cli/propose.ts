@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type Command, Option } from 'commander';
 import {
   contextOf,
@@ -9,6 +10,7 @@ import {
   parseKey,
   parseMemberId,
   parseTokenSymbol,
+  readWallet,
   type SendOptions,
   type SigningContext,
   send,
@@ -16,8 +18,10 @@ import {
   withSendOptions,
 } from '../../../cli/module.ts';
 import type { ProposalState } from '../../../client/api.ts';
+import { everyItem } from '../../../client/reading/pages.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
+import { PROPOSALS_JOINED, READINESS_DECLARED } from '../../../ledger/rules-version.ts';
 import type { Change } from '../../../ledger/system/validators/change.ts';
 import { propose } from '../../../ledger/system/validators/propose.ts';
 import { proposeEngine } from '../../../ledger/system/validators/propose-engine.ts';
@@ -25,13 +29,17 @@ import { proposeEther } from '../../../ledger/system/validators/propose-ether.ts
 import { proposeModule } from '../../../ledger/system/validators/propose-module.ts';
 import { proposeParameters } from '../../../ledger/system/validators/propose-parameters.ts';
 import { proposeReplacement } from '../../../ledger/system/validators/propose-replacement.ts';
+import { proposeUnchecked } from '../../../ledger/system/validators/propose-unchecked.ts';
+import { vote } from '../../../ledger/system/validators/vote.ts';
 import { isVotableEngine, VOTABLE_ENGINES, type VotableEngine } from '../../../ledger/types/epoch.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
+import type { Operation } from '../../../ledger/types/transaction.ts';
 import { TOTAL_POWER_MAX } from '../../../ledger/types/validator.ts';
 import { parseValues } from './parameter-values.ts';
-import { ANYWAY_OPTION } from './quorum-check.ts';
-import { reviewChange } from './review.ts';
+import { followChange } from './readiness.ts';
+import { ANYWAY_OPTION, reviewChange } from './review.ts';
 
 interface AdministratorOptions extends SendOptions {
   readonly revoke?: true;
@@ -149,23 +157,46 @@ async function checkHeightAhead({ rpc }: SigningContext, from: number): Promise<
   );
 }
 
+function proposing(change: Change): Operation {
+  if (change.type === 'ether') return operationOf(proposeEther, change);
+  if (change.type === 'parameters') return operationOf(proposeParameters, change);
+  if (change.type === 'module') return operationOf(proposeModule, change);
+  if (change.type === 'engine') return operationOf(proposeEngine, change);
+  return change.type === 'replace' ? operationOf(proposeReplacement, change) : operationOf(propose, { change });
+}
+
+/** Earlier rules would open a second proposal, so the command votes for that of another member. */
+async function voteForEqual(context: SigningContext, change: ProposalState['change']): Promise<Operation | null> {
+  const { rpc, home, output, options, chainInfo } = context;
+  const open = unwrap(await everyItem(rpc, 'validator_listProposals', {}));
+  const equal = open.find(proposal => isDeepStrictEqual(proposal.change, change));
+  if (!equal || equal.proposer === (await chainInfo.memberOf(readWallet(home, options.wallet).address))) return null;
+  output.note(`${equal.proposer} has proposed the same, so this is a vote for ${equal.id}`);
+  return operationOf(vote, { proposal: equal.id as Hash });
+}
+
 /** `check` is one more that --anyway skips. */
-export function sendChange(
+export async function sendChange(
   command: Command,
   options: SendOptions,
   change: Change,
   check?: (context: SigningContext) => Promise<void>,
 ): Promise<void> {
-  return send(contextOf(command), options, async context => {
+  const listed = asListed(change);
+  const unchecked = options.anyway && (change.type === 'module' || change.type === 'replace') ? change : null;
+  let used: SigningContext | undefined;
+  await send(contextOf(command), options, async context => {
+    used ??= context;
+    if (isWithoutNode(options))
+      return [unchecked ? operationOf(proposeUnchecked, { change: unchecked }) : proposing(change)];
+    const { rulesVersion } = unwrap(await context.rpc.call('chain_getStatus', {}));
     if (isChecked(context.options)) await check?.(context);
-    if (!isWithoutNode(options)) await reviewChange(context, asListed(change), []);
+    await reviewChange(context, { change: listed, isUnchecked: unchecked !== null });
     if (isChecked(context.options) && 'from' in change && change.from > 0) await checkHeightAhead(context, change.from);
-    if (change.type === 'ether') return [operationOf(proposeEther, change)];
-    if (change.type === 'parameters') return [operationOf(proposeParameters, change)];
-    if (change.type === 'module') return [operationOf(proposeModule, change)];
-    if (change.type === 'engine') return [operationOf(proposeEngine, change)];
-    return [change.type === 'replace' ? operationOf(proposeReplacement, change) : operationOf(propose, { change })];
+    if (unchecked && rulesVersion >= READINESS_DECLARED) return [operationOf(proposeUnchecked, { change: unchecked })];
+    return [(rulesVersion < PROPOSALS_JOINED && (await voteForEqual(context, listed))) || proposing(change)];
   });
+  await followChange(used!, listed);
 }
 
 /** Converts a change to the form in which nodes list it once it is proposed. */

@@ -3,12 +3,14 @@ import {
   contextOf,
   isWithoutNode,
   parseHash,
+  type SendOptions,
   type SigningContext,
+  send,
   sendAction,
   table,
   withSendOptions,
 } from '../../../cli/module.ts';
-import type { ModuleInstallation, ProposalState, ValidatorState } from '../../../client/api.ts';
+import type { AwaitedChange, ModuleInstallation, ProposalState, ValidatorState } from '../../../client/api.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
@@ -16,11 +18,11 @@ import { vote } from '../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../ledger/system/validators/withdraw.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { settingText } from '../client/parameter-texts.ts';
-import { installationsOf, installationsText } from './module-check.ts';
+import { installationsOf, installationsText } from './installations.ts';
 import { registerParameters } from './parameters.ts';
 import { registerPropose } from './propose.ts';
-import { ANYWAY_OPTION } from './quorum-check.ts';
-import { reviewChange } from './review.ts';
+import { awaitedAt, followChange, waitText } from './readiness.ts';
+import { ANYWAY_OPTION, reviewChange, uncheckedText } from './review.ts';
 import { registerSucceed } from './succeed.ts';
 
 export function registerValidators(program: Command): void {
@@ -41,15 +43,17 @@ export function registerValidators(program: Command): void {
     });
   validators
     .command('proposals')
-    .description('list open proposals')
+    .description('list open proposals, and say what those that have passed wait for')
     .addHelpText('after', '\nExample:\n  quorate validators proposals')
     .action(async (_options, command: Command) => {
       const { rpc, output } = contextOf(command);
       const items = unwrap(await everyItem(rpc, 'validator_listProposals', {}));
       const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
       const proposals = await Promise.all(items.map(proposal => withInstallations(rpc, proposal)));
-      output.answer({ proposals }, () =>
-        items.length === 0 ? 'no open proposals' : proposalsText(proposals, validators),
+      const awaited = await awaitedAt(rpc);
+      const waits = await Promise.all(awaited.map(async each => `${awaitedName(each)} ${await waitText(rpc, each)}`));
+      output.answer({ proposals, awaited }, () =>
+        [items.length === 0 ? 'no open proposals' : proposalsText(proposals, validators), ...waits].join('\n'),
       );
     });
   registerParameters(validators);
@@ -59,17 +63,7 @@ export function registerValidators(program: Command): void {
     .requiredOption('--wallet <name>', 'an account of your member with the role validate')
     .option(...ANYWAY_OPTION)
     .addHelpText('after', '\nExample:\n  quorate validators vote 2b9dd184… --wallet org1')
-    .action(
-      sendAction(async (context: SigningContext, text: string) => {
-        const id = parseHash(text);
-        if (!isWithoutNode(context.options)) {
-          const proposals = unwrap(await everyItem(context.rpc, 'validator_listProposals', {}));
-          const proposed = proposals.find(proposal => proposal.id === id);
-          if (proposed) await reviewChange(context, proposed.change, proposed.votes);
-        }
-        return [operationOf(vote, { proposal: id })];
-      }),
-    );
+    .action(sendVote);
   withSendOptions(
     validators
       .command('withdraw <id>')
@@ -79,6 +73,26 @@ export function registerValidators(program: Command): void {
     .addHelpText('after', '\nExample:\n  quorate validators withdraw 2b9dd184… --wallet org1')
     .action(sendAction((_context, id: string) => [operationOf(withdraw, { proposal: parseHash(id) })]));
 }
+
+async function sendVote(text: string, options: SendOptions, command: Command): Promise<void> {
+  let follow = async (): Promise<void> => {};
+  await send(contextOf(command), options, async (context: SigningContext) => {
+    const id = parseHash(text);
+    const open = isWithoutNode(options) ? [] : unwrap(await everyItem(context.rpc, 'validator_listProposals', {}));
+    const proposed = open.find(proposal => proposal.id === id);
+    if (proposed) {
+      await reviewChange(context, proposed);
+      follow = () => followChange(context, proposed.change);
+    }
+    return [operationOf(vote, { proposal: id })];
+  });
+  await follow();
+}
+
+const awaitedName = ({ proposal, change }: AwaitedChange): string =>
+  change.type === 'module'
+    ? `the module ${change.name} with the hash ${change.hash.slice(0, 8)}… is decided, and`
+    : `the proposal ${proposal!.slice(0, 8)}… has passed, and`;
 
 type ShownProposal = ProposalState & { readonly installations?: readonly ModuleInstallation[] };
 
@@ -93,7 +107,10 @@ function proposalsText(proposals: readonly ShownProposal[], validators: readonly
   const notes = proposals.flatMap(({ id, installations }) =>
     installations ? `the bundle of ${id.slice(0, 8)}…: ${installationsText(installations)}` : [],
   );
-  return [table(columns, rows), ...notes].join('\n');
+  const warnings = proposals.flatMap(each =>
+    each.isUnchecked ? `${each.id.slice(0, 8)}…: ${uncheckedText(each)}` : [],
+  );
+  return [table(columns, rows), ...notes, ...warnings].join('\n');
 }
 
 /** Takes the details of a new validator from the proposal, and those of any other from the present validators. */

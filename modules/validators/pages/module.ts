@@ -16,7 +16,7 @@ import type { ModuleVersion } from '../../../ledger/module/installed.ts';
 import type { VotableEngine } from '../../../ledger/types/epoch.ts';
 import { activityCharts } from './activity.ts';
 import { parameters } from './parameters.ts';
-import { changeWords, openProposals, proposalCount, proposalsOfTransaction } from './proposals.ts';
+import { changeWords, openProposals, proposalCount, proposalsOfTransaction, uncheckedWords } from './proposals.ts';
 import { validators } from './validators.ts';
 
 const validatorSearcher = nameSearcher(52, async (call, hasName) =>
@@ -35,8 +35,9 @@ export const validatorsPages: ModulePages = {
   navigation: [{ rank: 65, name: 'Validators', to: '/validators' }],
   search: { searchers: [validatorSearcher] },
   additions: { front, transaction: proposalsOfTransaction, members: openProposals },
-  // A proposal or a vote does not change anything by itself.
-  outcome: ({ events }) => (events.some(({ kind }) => kind === 'validators.voted') ? 'Recorded' : null),
+  // A proposal, a vote or a declaration does not change anything by itself.
+  outcome: ({ events }) =>
+    events.some(({ kind }) => kind === 'validators.voted' || kind === 'validators.ready') ? 'Recorded' : null,
   operations: {
     'validators.propose': described<{ change: ProposalState['change'] }>(
       ({ change }, names) => html`Proposal ${changeWords(change, names)}`,
@@ -56,6 +57,13 @@ export const validatorsPages: ModulePages = {
     'validators.proposeModule': described<ModuleVersion>(
       (version, names) => html`Proposal ${changeWords({ ...version, type: 'module' }, names)}`,
     ),
+    'validators.proposeUnchecked': described<{ change: ProposalState['change'] }>(
+      ({ change }, names) => html`Proposal ${changeWords(change, names)}, ${uncheckedWords(change)}`,
+    ),
+    'validators.declareReady': described<{ validator: string; subject: string }>(({ validator, subject }, names) => {
+      const what = subject.includes(' ') ? `the module ${subject}` : html`the proposal ${transactionLink(subject)}`;
+      return html`Declaration that ${validatorLink(names, validator)} is ready for ${what}`;
+    }),
     'validators.vote': described<{ proposal: string }>(
       ({ proposal }) => html`Vote for the proposal ${transactionLink(proposal)}`,
     ),

@@ -3,7 +3,7 @@
  * not tell what the others decided.
  */
 
-import type { HistoryItem, KnownTransaction, ProposalState } from '../../../client/api.ts';
+import type { AwaitedChange, HistoryItem, KnownTransaction, ProposalState } from '../../../client/api.ts';
 import {
   type Addition,
   accountLink,
@@ -11,6 +11,7 @@ import {
   type Html,
   html,
   itemsOf,
+  joined,
   type ListAddition,
   link,
   listSection,
@@ -23,11 +24,14 @@ import {
   type RpcCall,
   renderResult,
   rows,
+  section,
   timeElement,
   transactionLink,
   transactionUrl,
   validatorLink,
 } from '../../../explorer/module.ts';
+import { parsePublicKey } from '../../../ledger/crypto/keys.ts';
+import { validatorAddress } from '../../../ledger/system/validators/declare-ready.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { settingText } from '../client/parameter-texts.ts';
 
@@ -35,12 +39,15 @@ interface ProposalView {
   readonly id: string;
   /** Null: it was decided, withdrawn or has expired. */
   readonly open: ProposalState | null;
+  /** Set if it has passed, and its change waits for the validators. */
+  readonly awaited: AwaitedChange | null;
   /** The event that ended the proposal, and its transaction; null if it was not found. */
   readonly end: { readonly kind: string; readonly transaction: string } | null;
 }
 
 const END_WORDS: ReadonlyMap<string, Html> = new Map([
   ['validators.changed', html`<strong class="good">accepted</strong>`],
+  ['validators.lapsed', html`<strong>ended</strong>, as its change had become impossible`],
   ['validators.withdrawn', html`<strong>withdrawn</strong>`],
 ]);
 
@@ -56,6 +63,11 @@ const endOf = (id: string, transaction: string, events: readonly LedgerEvent[]):
   return end === undefined ? null : { kind: end.kind, transaction };
 };
 
+async function awaitedChanges(call: RpcCall): Promise<readonly AwaitedChange[]> {
+  const listed = await fetchWholeList(page => call('validator_listAwaited', page));
+  return listed.ok ? listed.value : [];
+}
+
 /** The current state of the proposals that a transaction made, voted for or withdrew. */
 async function proposalsOf(call: RpcCall, known: KnownTransaction): Promise<readonly ProposalView[]> {
   // An installed module can have proposals of its own.
@@ -65,12 +77,14 @@ async function proposalsOf(call: RpcCall, known: KnownTransaction): Promise<read
   const listed = await fetchWholeList(page => call('validator_listProposals', page));
   if (!listed.ok) return [];
   const open = new Map(listed.value.map(proposal => [proposal.id as string, proposal]));
+  const awaited = await awaitedChanges(call);
   const views = [...ids].map(id => ({
     id,
     open: open.get(id) ?? null,
+    awaited: awaited.find(({ proposal }) => proposal === id) ?? null,
     end: endOf(id, known.transaction.id, events),
   }));
-  if (views.every(view => view.open ?? view.end)) return views;
+  if (views.every(view => view.open ?? view.awaited ?? view.end)) return views;
   const later = await laterVotes(call, known);
   const found = (id: string) => later.map(item => endOf(id, item.transaction, item.events)).find(end => end !== null);
   return views.map(view => ({ ...view, end: view.end ?? found(view.id) ?? null }));
@@ -83,12 +97,14 @@ async function laterVotes(call: RpcCall, { time }: KnownTransaction): Promise<re
   const lists = await Promise.all(
     [...members].slice(0, ACCOUNTS_MAX).map(member => call('member_listAccounts', { member, limit: ACCOUNTS_MAX })),
   );
+  // A change that validators must be ready for is made by the declaration of one of them.
+  const declaring = validators.slice(0, ACCOUNTS_MAX).map(({ key }) => validatorAddress(parsePublicKey(key)!));
+  const accounts = lists.flatMap(itemsOf).slice(0, ACCOUNTS_MAX);
   const since = time === null ? {} : { since: time };
   const histories = await Promise.all(
-    lists
-      .flatMap(itemsOf)
-      .slice(0, ACCOUNTS_MAX)
-      .map(({ address }) => call('account_getHistory', { address, ...since, limit: TRANSACTIONS_MAX })),
+    [...accounts.map(({ address }) => address), ...declaring].map(address =>
+      call('account_getHistory', { address, ...since, limit: TRANSACTIONS_MAX }),
+    ),
   );
   return histories.flatMap(itemsOf);
 }
@@ -99,10 +115,28 @@ const votesWords = ({ votes, inFavour, needed }: ProposalState, names: Names): P
   votes.length === 0 ? null : [', by ', memberLinks(names, votes)],
 ];
 
+export const uncheckedWords = ({ type }: ProposalState['change']): string =>
+  type === 'module' ? 'without a trial on the stored values' : 'without waiting for the new key to be in use';
+
+function waitWords({ change, ready, needed, validators }: AwaitedChange): Part {
+  const missing = validators.filter(({ isReady }) => !isReady).map(({ name, member }) => `${name} of ${member}`);
+  return [
+    `waits for validators with a voting power of ${needed} to declare that they are ready`,
+    change.type === 'module' ? `, to run from height ${change.from} at the earliest` : null,
+    `; ${ready} have`,
+    missing.length === 0 ? null : [', and not yet ', joined(missing)],
+  ];
+}
+
 /** `of` is the transaction whose page shows the lines. */
 const proposalLines = (views: readonly ProposalView[], of: string, names: Names): Part =>
-  views.map(({ id, open, end }) => {
+  views.map(({ id, open, awaited, end }) => {
     const proposal = id === of ? 'The proposal' : html`The proposal ${transactionLink(id)}`;
+    if (awaited !== null)
+      return html`<p class="state">${proposal} has <strong>passed</strong>, and ${waitWords(awaited)}.</p>
+<p>To see what keeps them:</p>
+<pre>quorate validators proposals</pre>
+`;
     if (open !== null)
       return html`<p class="state">${proposal} is <strong>open</strong> until ${timeElement(open.until)}; \
 ${votesWords(open, names)}.</p>
@@ -149,19 +183,32 @@ const proposalRow = (proposal: ProposalState, names: Names): Row => ({
     html`by ${memberLink(names, proposal.proposer)}`,
     html`open until ${timeElement(proposal.until)}`,
     votesWords(proposal, names),
+    ...(proposal.isUnchecked ? [uncheckedWords(proposal.change)] : []),
     html`<a href="${transactionUrl(proposal.id)}">how to vote</a>`,
   ],
 });
 
+const awaitedRow = (awaited: AwaitedChange, names: Names): Row => ({
+  what: html`Decision ${changeWords(awaited.change, names)}`,
+  about: [waitWords(awaited)],
+});
+
 /** `proposals` is the cursor of the list. */
 export async function openProposals(call: RpcCall, query: Query): Promise<ListAddition> {
-  const list = await call('validator_listProposals', { cursor: query.proposals });
+  const [list, awaited] = await Promise.all([
+    call('validator_listProposals', { cursor: query.proposals }),
+    awaitedChanges(call),
+  ]);
   return {
     mentions: list,
-    body: (names, urlWith) =>
+    body: (names, urlWith) => [
       listSection('Proposed changes', 'proposals', list, urlWith, ({ items }) =>
         rows(items.map(proposal => proposalRow(proposal, names))),
       ),
+      awaited.length === 0
+        ? null
+        : section('Changes that wait for validators', rows(awaited.map(each => awaitedRow(each, names))), 'awaited'),
+    ],
   };
 }
 
@@ -176,5 +223,11 @@ export async function openProposalList(call: RpcCall, names: Names): Promise<Par
 export async function proposalCount(call: RpcCall): Promise<Addition> {
   const open = await fetchWholeList(page => call('validator_listProposals', page));
   const count = open.ok ? open.value.length : 0;
-  return { facts: [['Open proposals', count === 0 ? null : link('/members#proposals', String(count))]] };
+  const { length: waiting } = await awaitedChanges(call);
+  return {
+    facts: [
+      ['Open proposals', count === 0 ? null : link('/members#proposals', String(count))],
+      ['Changes that wait', waiting === 0 ? null : link('/members#awaited', String(waiting))],
+    ],
+  };
 }

@@ -246,6 +246,16 @@ export const WORDS: readonly (readonly [kind: string, payload: object, words: Re
     { name: 'counter', hash: PROPOSAL_ID, from: 0 },
     /^Proposal that the network runs the bundle (5a)+ as the module counter$/,
   ],
+  [
+    'validators.proposeUnchecked',
+    { change: { type: 'module', name: 'counter', hash: PROPOSAL_ID, from: 0 } },
+    /^Proposal that the network runs .+, without a trial on the stored values$/,
+  ],
+  [
+    'validators.declareReady',
+    { validator: validators[0]!.key, subject: PROPOSAL_ID, height: 1 },
+    /^Declaration that .+ is ready for the proposal 5a5a5a5a…$/,
+  ],
   ['validators.vote', { proposal: PROPOSAL_ID }, /^Vote for the proposal 5a5a5a5a…$/],
   ['validators.withdraw', { proposal: PROPOSAL_ID }, /^Withdrawal of support for the proposal 5a5a5a5a…$/],
   [

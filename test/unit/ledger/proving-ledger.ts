@@ -32,6 +32,7 @@ import type { ValidatorSet } from '../../../ledger/types/validator.ts';
 import type { remoteGenesis } from '../../../modules/deals/rules/remote-ledgers.ts';
 import { MODULES } from '../../../modules/rules.ts';
 import { recordBlock, recordGenesis } from '../../rules/recorder.ts';
+import { declarationsAfter } from './declaring.ts';
 import {
   alice,
   board,
@@ -204,6 +205,8 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
         const newKey = setOf({ [`${name} ${ids.length}`]: 1 })[0]!.key;
         validatorKeys.push(newKey);
         this.record(alice, [op(proposeReplacement, { key: validatorKeys.shift()!, newKey })], 1);
+        const declared = () => declarationsAfter(rules, chain.final)[0];
+        for (let next = declared(); next !== undefined; next = declared()) append(next, 1);
       }
     },
     prove: path => buildStateProof(evidenceOf(chain.final.header, parent), chain.final.tree, path),

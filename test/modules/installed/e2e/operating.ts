@@ -43,11 +43,13 @@ export default ledgerModule({
 export const DEFECT = 'module.ts:5';
 
 /** A version of the module `tally`. */
-export function pack(version: number): Bundle {
+export const pack = (version: number): Bundle => packSource(sourceOf(version));
+
+export function packSource(source: string): Bundle {
   const directory = temporaryDirectory();
   const folder = join(directory, 'tally');
   mkdirSync(folder);
-  writeFileSync(join(folder, 'module.ts'), sourceOf(version));
+  writeFileSync(join(folder, 'module.ts'), source);
   const { bundle, hash } = packFolder(folder);
   const file = join(directory, 'tally.js');
   writeFileSync(file, bundle);

@@ -117,7 +117,7 @@ it('contracts get more gas and code, and earlier blocks keep theirs', async () =
   expect([Number(trace.gasUsed), trace.error]).toEqual([gasUsed, undefined]);
 });
 
-it('a move to an engine that tolerates less says so, and one without its quorum is refused', async () => {
+it('a move to an engine that tolerates less says so, and one without its quorum names who is missing', async () => {
   const proposed = await runCommand(proposing('engine', 'raft'));
   expect(proposed.stderr).toMatch(/^raft tolerates less: .+ needs the vote of every validator$/m);
   await vote(proposed.json<{ id: string }>().id);
@@ -127,7 +127,8 @@ it('a move to an engine that tolerates less says so, and one without its quorum 
   const frozen = runningPid(network.homes[1]!)!;
   process.kill(frozen, 'SIGSTOP');
   try {
-    expect(await expectRefusal(['validators', 'vote', back, ...as('org1')])).toBe('QUORUM_AWAY');
+    const voted = await runCommand(['validators', 'vote', back, ...as('org1'), '--offline']);
+    expect(voted.stderr).toMatch(/^note: node1 of org1 .+ \(QUORUM_AWAY\)/m);
     expect(await text('node', 'status')).toMatch(/^ +missing\n +- .+ node1 of org1$/m);
   } finally {
     process.kill(frozen, 'SIGCONT');

@@ -32,3 +32,20 @@ test('the transaction of a proposal shows whether that is open, accepted or with
   expect(await shown(false, made, ['withdrawn'])).toEqual(was('was withdrawn, by abababab…'));
   expect((await shown(false, made))[1]).toContain('is no longer open');
 });
+
+test('a change that has passed shows whom it waits for', async () => {
+  const waiting = {
+    proposal: PROPOSAL_ID,
+    change: { type: 'engine', engine: 'raft' },
+    ready: 1,
+    needed: 2,
+    validators: [true, false].map((isReady, i) => ({ name: `node${i}`, member: `org${i}`, isReady })),
+  };
+  const events = [{ kind: 'validators.passed', attributes: { proposal: PROPOSAL_ID } }];
+  const withOwn = changing(call, 'tx_get', ({ receipt }) => ({ receipt: { ...receipt, events } }));
+  const changedCall = changing(withOwn, 'validator_listAwaited', () => ({ items: [waiting] }));
+  for (const page of [await visit(changedCall, '/tx/:id', { id: PAYMENT }), await visit(changedCall, '/members', {})])
+    expect(page.replace(/<[^>]*>/g, '')).toContain(
+      'waits for validators with a voting power of 2 to declare that they are ready; 1 have, and not yet node1 of org1',
+    );
+});

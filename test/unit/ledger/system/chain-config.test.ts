@@ -13,9 +13,9 @@ import { EPOCHS_MAX, mergeValues, SCHEDULED_MAX, schedule } from '../../../../le
 import type { VotableEngine } from '../../../../ledger/types/epoch.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { applyAndDeclare } from '../declaring.ts';
 import {
   alice,
-  applyTransactions,
   bob,
   clerk,
   createTestLedger,
@@ -42,7 +42,7 @@ function network(change?: (json: GenesisJson) => void, rulesVersion?: number) {
     state: start,
     block(...sent: [TestAccount, Operation][]) {
       const transactions = sent.map(([sender, operation]) => transaction(sender, [operation]));
-      const { state, receipts } = applyTransactions(rules, net.state, transactions, net.state.header.time + 100);
+      const { state, receipts } = applyAndDeclare(rules, net.state, transactions, net.state.header.time + 100);
       net.state = state;
       return receipts;
     },
@@ -196,8 +196,8 @@ describe('a vote on the engine', () => {
     const net = network(under('raft'));
     const before = net.state.header.nextValidatorsHash;
     expect(net.decide(moving('pbft')).events.at(-1)!.attributes).toMatchObject({ change: 'engine', concerns: 'pbft' });
-    expect(net.state.voted.epochs).toEqual([{ engine: 'pbft', after: 2 }]);
-    expect(activeSet.get(net.state.tree)!.since).toBe(2);
+    expect(net.state.voted.epochs).toEqual([{ engine: 'pbft', after: 3 }]);
+    expect(activeSet.get(net.state.tree)!.since).toBe(3);
     expect(net.state.header.nextValidatorsHash).not.toBe(before);
   });
 
@@ -229,7 +229,7 @@ describe('a vote on the engine', () => {
 
   it('shares no block with a change of the validators', () => {
     for (const isEngineFirst of [true, false]) {
-      const net = network(under('raft'));
+      const net = network(under('raft'), 7);
       const engine = net.open(moving('pbft'));
       const power = net.open(op(propose, { change: { type: 'power', key: key(100), power: 11 } }));
       const [first, second] = isEngineFirst ? [engine, power] : [power, engine];

@@ -21,9 +21,9 @@ import { propose } from '../../../../ledger/system/validators/propose.ts';
 import { vote } from '../../../../ledger/system/validators/vote.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { applyAndDeclare } from '../declaring.ts';
 import {
   alice,
-  applyTransactions,
   bob,
   clerk,
   createTestLedger,
@@ -102,7 +102,7 @@ it('a network can always be administered, and its validators connect and have me
         return account !== null && senderOf(state.tree, address, account).roles.includes('submit');
       });
       const sent = transaction(pick(admitted), [operation]);
-      const next = applyTransactions(rules, state, [sent], state.header.time + 100);
+      const next = applyAndDeclare(rules, state, [sent], state.header.time + 100);
       expect(next.executed.failures).toEqual([]);
       if (!next.receipts[0]!.succeeded) continue;
       accepted.set(operation.kind, (accepted.get(operation.kind) ?? 0) + 1);

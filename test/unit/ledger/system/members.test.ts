@@ -23,6 +23,7 @@ import { updateMember } from '../../../../ledger/system/members/update-member.ts
 import { propose } from '../../../../ledger/system/validators/propose.ts';
 import { vote } from '../../../../ledger/system/validators/vote.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { applyAndDeclare } from '../declaring.ts';
 import {
   account,
   alice,
@@ -354,7 +355,9 @@ describe('the representatives of a member', () => {
     const steps = [newAccount('org1', stranger, 'submit', 'manage'), accountRoles(bob, true), withRoles('org1')];
     for (const each of steps) {
       expect(runTransactions(network(), transaction(alice, [each])).verdict).toBe('MEMBER_HAS_VALIDATOR');
-      expect(runTransactions(network(), ...votedOut(101), transaction(alice, [each])).verdict).toBe('ok');
+      const net = network();
+      const start = applyAndDeclare(net.rules, net.start, votedOut(101)).state;
+      expect(runTransactions({ ...net, start }, transaction(alice, [each])).verdict).toBe('ok');
     }
   });
 
@@ -371,14 +374,10 @@ it('a member can remove its last validator node as soon as its validator is vote
   const { rules, start } = network();
   const leaving = transaction(alice, [op(propose, { change: { type: 'remove', key: key(101) } })]);
   const agreeing = (sender: TestAccount) => transaction(sender, [op(vote, { proposal: leaving.id })]);
-  const { state, receipts } = applyTransactions(rules, start, [
-    leaving,
-    agreeing(bob),
-    transaction(bob, [oldNode(201)]),
-    agreeing(manager),
-    transaction(bob, [oldNode(201)]),
-  ]);
-  expect(receipts.map(verdict)).toEqual(['ok', 'ok', 'NODE_NEEDED', 'ok', 'ok']);
+  const removing = () => transaction(bob, [oldNode(201)]);
+  const voted = applyAndDeclare(rules, start, [leaving, agreeing(bob), agreeing(manager), removing()]);
+  const { state, receipts } = applyTransactions(rules, voted.state, [removing()]);
+  expect([...voted.receipts, ...receipts].map(verdict)).toEqual(['ok', 'ok', 'ok', 'NODE_NEEDED', 'ok']);
   expect(members.get(state.tree, member('org1'))).toMatchObject({ nodes: 0, validatorNodes: 0 });
 });
 

@@ -1,7 +1,8 @@
-/** Votes on installed modules. The blocks that run one are in test/modules/installed/. */
+/** Votes on installed modules under version 7 of the rules. readiness.test.ts has what later ones add. */
 
 import { expect, it } from 'vitest';
 import { BlockExecution } from '../../../../ledger/execute.ts';
+import { MODULES_INSTALLED } from '../../../../ledger/rules-version.ts';
 import { moduleVersions, scheduledModules } from '../../../../ledger/system/validators/module-change.ts';
 import { proposeModule } from '../../../../ledger/system/validators/propose-module.ts';
 import { vote } from '../../../../ledger/system/validators/vote.ts';
@@ -13,7 +14,7 @@ const SECOND = 'b2'.repeat(32);
 const proposing = (hash, from = 0, name = 'counter') => op(proposeModule, { name, hash, from });
 
 /** `manager` has half of the power, and `alice` and `bob` have a quarter each. */
-function network({ rules, start } = createTestLedger()) {
+function network({ rules, start } = createTestLedger(undefined, MODULES_INSTALLED)) {
   const net = {
     state: start,
     block(...transactions) {
@@ -35,12 +36,12 @@ function network({ rules, start } = createTestLedger()) {
 
 /** A ledger whose node has every bundle. */
 function installed() {
-  const ledger = createTestLedger();
+  const ledger = createTestLedger(undefined, MODULES_INSTALLED);
   return { ...ledger, rules: { ...ledger.rules, host: () => ({}) } };
 }
 
 it('a module runs from the block after the vote, which a node without its bundle does not execute', () => {
-  const ledger = createTestLedger();
+  const ledger = createTestLedger(undefined, MODULES_INSTALLED);
   const net = network(ledger);
   expect(net.decide(proposing(FIRST)).events.at(-1).attributes).toMatchObject({
     change: 'module',

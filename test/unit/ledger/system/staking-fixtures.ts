@@ -15,10 +15,10 @@ import { votePayload } from '../../../../ledger/types/certificate.ts';
 import type { BlockId, ChainId, PublicKey } from '../../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../../ledger/types/receipt.ts';
 import type { IdentifiedTransaction, Operation } from '../../../../ledger/types/transaction.ts';
+import { applyAndDeclare } from '../declaring.ts';
 import {
   addSpareNodes,
   alice,
-  applyTransactions,
   board,
   bob,
   CHAIN_ID,
@@ -102,7 +102,7 @@ export function applyBlocks(
   for (const block of blocks) {
     const contents = typeof block === 'number' ? Array.from({ length: block }, () => []) : [block];
     for (const transactions of contents) {
-      const next = applyTransactions(net.rules, state, transactions, state.header.time + BLOCK_MS);
+      const next = applyAndDeclare(net.rules, state, transactions, state.header.time + BLOCK_MS);
       state = next.state;
       receipt = next.receipts.at(-1) ?? receipt;
     }

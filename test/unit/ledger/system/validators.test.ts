@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { BlockState } from '../../../../ledger/block-state.ts';
 import { validatorSetHash } from '../../../../ledger/crypto/ids.ts';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
+import { READINESS_DECLARED } from '../../../../ledger/rules-version.ts';
 import { addAccount } from '../../../../ledger/system/members/add-account.ts';
 import { addMember } from '../../../../ledger/system/members/add-member.ts';
 import { addNode } from '../../../../ledger/system/members/add-node.ts';
@@ -17,10 +18,10 @@ import { vote } from '../../../../ledger/system/validators/vote.ts';
 import { withdraw } from '../../../../ledger/system/validators/withdraw.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import { byzantineQuorum, totalPower, VALIDATORS_MAX } from '../../../../ledger/types/validator.ts';
+import { applyAndDeclare } from '../declaring.ts';
 import {
   addSpareNodes,
   alice,
-  applyTransactions,
   bob,
   CHAIN_ID,
   clerk,
@@ -40,11 +41,14 @@ import {
 } from '../fixtures.ts';
 import { stakingLedger } from './staking-fixtures.ts';
 
-const network = (change?: (json: GenesisJson) => void) =>
+const network = (change?: (json: GenesisJson) => void, rulesVersion?: number) =>
   networkOf(json => {
     addSpareNodes(json);
     change?.(json);
-  });
+  }, rulesVersion);
+
+/** Under these rules, the deciding vote makes the change. */
+const AT_ONCE = READINESS_DECLARED - 1;
 
 const add = (seed = 110, power = 10, id = 'org0'): Change => ({
   type: 'add',
@@ -88,14 +92,14 @@ const replacing = (sender: TestAccount, i: number, seed = 110) =>
 describe('a proposal for a new key of a validator', () => {
   const codeOf = (proposal: ReturnType<typeof replacing>, change?: (json: GenesisJson) => void) => {
     const net = network(change);
-    return verdict(applyTransactions(net.rules, net.start, [proposal]).receipts[0]!);
+    return verdict(applyAndDeclare(net.rules, net.start, [proposal]).receipts[0]!);
   };
 
   it('leaves its member, name and power, and never takes away the vote of its member', () => {
     const net = network();
     const proposal = replacing(alice, 0);
-    const proposed = applyTransactions(net.rules, net.start, [proposal, voting(bob, proposal.id)]).state;
-    const { state, receipts } = applyTransactions(net.rules, proposed, [voting(manager, proposal.id)]);
+    const proposed = applyAndDeclare(net.rules, net.start, [proposal, voting(bob, proposal.id)]).state;
+    const { state, receipts } = applyAndDeclare(net.rules, proposed, [voting(manager, proposal.id)]);
     expect(receipts[0]!.events.at(-1)!.attributes).toMatchObject({ change: 'replace', concerns: key(100) });
     const set = (of: BlockState) => activeSet.get(of.tree)!.validators;
     const [before] = set(net.start).filter(each => each.key === key(100));
@@ -103,7 +107,7 @@ describe('a proposal for a new key of a validator', () => {
     expect(keys(state)).toHaveLength(4);
     expect(keys(state)).not.toContain(key(100));
     const next = proposing(alice, setPower(1, 9));
-    expect(verdict(applyTransactions(net.rules, state, [next]).receipts[0]!)).toBe('ok');
+    expect(verdict(applyAndDeclare(net.rules, state, [next]).receipts[0]!)).toBe('ok');
   });
 
   it.each<[string, ReturnType<typeof replacing>, ((json: GenesisJson) => void)?]>([
@@ -125,7 +129,7 @@ describe('a proposal for a new key of a validator', () => {
   it('is closed when the new key was a validator since, and was voted out', () => {
     const net = network();
     const run = (state: BlockState, ...block: ReturnType<typeof replacing>[]) =>
-      applyTransactions(net.rules, state, block);
+      applyAndDeclare(net.rules, state, block);
     const pass = (state: BlockState, change: Change) => {
       const proposal = proposing(alice, change);
       return run(state, proposal, ...[bob, manager].map(each => voting(each, proposal.id))).state;
@@ -137,27 +141,25 @@ describe('a proposal for a new key of a validator', () => {
 
   it('is refused with staking', () => {
     const { rules, start } = stakingLedger();
-    expect(verdict(applyTransactions(rules, start, [replacing(alice, 0)]).receipts[0]!)).toBe('STAKING_ON');
+    expect(verdict(applyAndDeclare(rules, start, [replacing(alice, 0)]).receipts[0]!)).toBe('STAKING_ON');
   });
 });
 
 describe('a proposal', () => {
   it('changes the set for the next height when more than two thirds of the power are in favour', () => {
-    const net = network();
+    const net = network(undefined, AT_ONCE);
     const proposal = proposing(alice, add());
-    const { state: proposed, receipts: first } = applyTransactions(net.rules, net.start, [proposal]);
+    const { state: proposed, receipts: first } = applyAndDeclare(net.rules, net.start, [proposal]);
     expect(first[0]?.events[1]?.attributes).toMatchObject({ member: 'org0', inFavour: '10', needed: '27' });
     expect(proposed.header.nextValidatorsHash).toBe(net.start.header.nextValidatorsHash);
-    const second = applyTransactions(net.rules, proposed, [voting(bob, proposal.id)]).state;
+    const second = applyAndDeclare(net.rules, proposed, [voting(bob, proposal.id)]).state;
     expect(keys(second)).toEqual(keys(net.start));
-    const { state, receipts } = applyTransactions(net.rules, second, [voting(manager, proposal.id)]);
+    const { state, receipts } = applyAndDeclare(net.rules, second, [voting(manager, proposal.id)]);
     expect(receipts[0]?.events.map(each => each.kind)).toEqual(['validators.voted', 'validators.changed']);
     expect(keys(state)).toEqual([...keys(net.start), key(110)].sort((a, b) => (a < b ? -1 : 1)));
     expect(state.header.nextValidatorsHash).toBe(validatorSetHash(CHAIN_ID, state.validators));
-    expect(applyTransactions(net.rules, state, []).state.header.nextValidatorsHash).toBe(
-      state.header.nextValidatorsHash,
-    );
-    expect(verdict(applyTransactions(net.rules, state, [voting(manager, proposal.id)]).receipts[0]!)).toBe(
+    expect(applyAndDeclare(net.rules, state, []).state.header.nextValidatorsHash).toBe(state.header.nextValidatorsHash);
+    expect(verdict(applyAndDeclare(net.rules, state, [voting(manager, proposal.id)]).receipts[0]!)).toBe(
       'UNKNOWN_PROPOSAL',
     );
   });
@@ -165,7 +167,7 @@ describe('a proposal', () => {
   it('does not pass with exactly two thirds of the power', () => {
     const net = network(fewValidators(3));
     const proposal = proposing(alice, setPower(0, 11));
-    const { state } = applyTransactions(net.rules, net.start, [proposal, voting(bob, proposal.id)]);
+    const { state } = applyAndDeclare(net.rules, net.start, [proposal, voting(bob, proposal.id)]);
     expect(state.validators).toEqual(net.start.validators);
   });
 
@@ -177,22 +179,22 @@ describe('a proposal', () => {
         json.consensus.engine = engine;
       });
       const proposal = proposing(alice, remove(2));
-      const proposed = applyTransactions(net.rules, net.start, [proposal]).state;
+      const proposed = applyAndDeclare(net.rules, net.start, [proposal]).state;
       expect(proposed.validators).toHaveLength(3);
-      expect(applyTransactions(net.rules, proposed, [voting(bob, proposal.id)]).state.validators).toHaveLength(2);
+      expect(applyAndDeclare(net.rules, proposed, [voting(bob, proposal.id)]).state.validators).toHaveLength(2);
     },
   );
 
   it('passes immediately in a network of one member, because proposing includes a vote', () => {
     const net = network(ofOne);
-    expect(applyTransactions(net.rules, net.start, [proposing(alice, remove(3))]).state.validators).toHaveLength(3);
+    expect(applyAndDeclare(net.rules, net.start, [proposing(alice, remove(3))]).state.validators).toHaveLength(3);
   });
 
   it('does not count a withdrawn vote until it is cast again', () => {
     const net = network();
     const proposal = proposing(alice, add());
     const back = () => transaction(bob, [op(withdraw, { proposal: proposal.id })]);
-    const { state, receipts } = applyTransactions(net.rules, net.start, [
+    const { state, receipts } = applyAndDeclare(net.rules, net.start, [
       proposal,
       voting(bob, proposal.id),
       back(),
@@ -201,18 +203,18 @@ describe('a proposal', () => {
     expect(receipts.map(verdict)).toEqual(['ok', 'ok', 'ok', 'NOT_VOTED']);
     expect(proposals.get(state.tree, proposal.id)?.votes).toEqual(['org0']);
     const again = [voting(bob, proposal.id), voting(manager, proposal.id)];
-    expect(applyTransactions(net.rules, state, again).state.validators).toHaveLength(5);
+    expect(applyAndDeclare(net.rules, state, again).state.validators).toHaveLength(5);
   });
 
   it('is closed when another proposal has changed its target', () => {
     const net = network();
     const [first, second] = [proposing(alice, remove(1)), proposing(manager, remove(1))];
-    const proposed = applyTransactions(net.rules, net.start, [first, second]).state;
+    const proposed = applyAndDeclare(net.rules, net.start, [first, second]).state;
     const back = proposing(alice, add(101, 10, 'org1'));
-    const removed = applyTransactions(net.rules, proposed, [voting(manager, first.id)]).state;
-    const { state } = applyTransactions(net.rules, removed, [back, voting(manager, back.id)]);
+    const removed = applyAndDeclare(net.rules, proposed, [voting(manager, first.id)]).state;
+    const { state } = applyAndDeclare(net.rules, removed, [back, voting(manager, back.id)]);
     expect([removed, state].map(each => each.validators.length)).toEqual([3, 4]);
-    const { receipts } = applyTransactions(net.rules, state, [voting(alice, second.id)]);
+    const { receipts } = applyAndDeclare(net.rules, state, [voting(alice, second.id)]);
     expect(receipts.map(verdict)).toEqual(['UNKNOWN_PROPOSAL']);
   });
 
@@ -221,12 +223,7 @@ describe('a proposal', () => {
     const proposal = proposing(alice, add());
     const taken = op(addNode, { key: key(110), name: 'box', member: member('org2'), role: 'validator' });
     const votes = [bob, manager].map(each => voting(each, proposal.id));
-    const { state, receipts } = applyTransactions(net.rules, net.start, [
-      proposal,
-      transaction(manager, [taken]),
-      ...votes,
-    ]);
-    expect(receipts.at(-1)?.events.map(each => each.kind)).toContain('members.nodeRemoved');
+    const { state } = applyAndDeclare(net.rules, net.start, [proposal, transaction(manager, [taken]), ...votes]);
     expect([nodes.get(state.tree, key(110)), keys(state).includes(key(110))]).toEqual([null, true]);
   });
 
@@ -242,10 +239,10 @@ describe('a proposal', () => {
       newAccount(stranger, roles),
     ];
     const proposal = proposing(bob, add(110, 10, 'org9'));
-    const start = applyTransactions(net.rules, net.start, [transaction(alice, admitted), proposal]).state;
+    const start = applyAndDeclare(net.rules, net.start, [transaction(alice, admitted), proposal]).state;
     const decide = (sender: TestAccount, of: RoleSet) => {
       const changed = transaction(sender, [newAccount(intruder, of)]);
-      return applyTransactions(net.rules, start, [changed, voting(manager, proposal.id)]).receipts.map(verdict);
+      return applyAndDeclare(net.rules, start, [changed, voting(manager, proposal.id)]).receipts.map(verdict);
     };
     expect(decide(alice, roles)).toEqual(['ok', 'UNKNOWN_PROPOSAL']);
     expect(decide(alice, ['submit'])).toEqual(['ok', 'ok']);
@@ -255,19 +252,19 @@ describe('a proposal', () => {
   it('expires after its lifetime', () => {
     const net = network();
     const proposal = proposing(alice, add());
-    const proposed = applyTransactions(net.rules, net.start, [proposal]).state;
+    const proposed = applyAndDeclare(net.rules, net.start, [proposal]).state;
     const end = proposed.header.time + PROPOSAL_LIFETIME_MS;
     const verdictAt = (time: number) =>
-      verdict(applyTransactions(net.rules, proposed, [voting(bob, proposal.id, time + 1_000)], time).receipts[0]!);
+      verdict(applyAndDeclare(net.rules, proposed, [voting(bob, proposal.id, time + 1_000)], time).receipts[0]!);
     expect([verdictAt(end), verdictAt(end + 1)]).toEqual(['ok', 'UNKNOWN_PROPOSAL']);
   });
 
   it('is deleted from the state once it has expired and its member proposes again', () => {
     const net = network();
     const proposal = proposing(alice, add());
-    const proposed = applyTransactions(net.rules, net.start, [proposal]).state;
+    const proposed = applyAndDeclare(net.rules, net.start, [proposal]).state;
     const later = proposed.header.time + PROPOSAL_LIFETIME_MS + 1;
-    const { state } = applyTransactions(net.rules, proposed, [proposing(alice, add(), later)], later);
+    const { state } = applyAndDeclare(net.rules, proposed, [proposing(alice, add(), later)], later);
     expect(state.tree.get(`validators/proposal/${proposal.id}`)).toBeNull();
   });
 });
@@ -329,7 +326,7 @@ const refusedProposals: readonly [string, string, TestAccount, Change, ((json: G
 describe('a proposal is refused', () => {
   it.each(refusedProposals)('%s: %s', (_, expected, sender, change, genesis) => {
     const net = network(genesis);
-    expect(verdict(applyTransactions(net.rules, net.start, [proposing(sender, change)]).receipts[0]!)).toBe(expected);
+    expect(verdict(applyAndDeclare(net.rules, net.start, [proposing(sender, change)]).receipts[0]!)).toBe(expected);
   });
 
   it.each<[string, Change, (json: GenesisJson) => void]>([
@@ -338,14 +335,14 @@ describe('a proposal is refused', () => {
     ['a set of two by removing one', remove(0), fewValidators(2)],
   ])('but not for changing %s', (_, change, genesis) => {
     const net = network(genesis);
-    expect(verdict(applyTransactions(net.rules, net.start, [proposing(alice, change)]).receipts[0]!)).toBe('ok');
+    expect(verdict(applyAndDeclare(net.rules, net.start, [proposing(alice, change)]).receipts[0]!)).toBe('ok');
   });
 
   it('exactly if the network would stop until the new validator runs', () => {
     const net = network();
     const running = totalPower(net.start.validators);
     for (let power = 1; power <= 2 * running; power++) {
-      const { receipts } = applyTransactions(net.rules, net.start, [proposing(alice, add(110, power))]);
+      const { receipts } = applyAndDeclare(net.rules, net.start, [proposing(alice, add(110, power))]);
       const goesOn = running >= byzantineQuorum(running + power);
       expect(verdict(receipts[0]!), `power ${power}`).toBe(goesOn ? 'ok' : 'MOVES_TOO_MUCH_POWER');
     }
@@ -354,12 +351,12 @@ describe('a proposal is refused', () => {
   it('if it is the second in a transaction, or the fifth open one of a member', () => {
     const net = network();
     const twice = transaction(alice, [op(propose, { change: add() }), op(propose, { change: add() })]);
-    expect(applyTransactions(net.rules, net.start, [twice]).receipts[0]).toMatchObject({
+    expect(applyAndDeclare(net.rules, net.start, [twice]).receipts[0]).toMatchObject({
       code: 'ALREADY_PROPOSED',
       operation: 1,
     });
     const many = Array.from({ length: OPEN_PROPOSALS_MAX + 1 }, (_, i) => proposing(alice, add(110 + i)));
-    const verdicts = applyTransactions(net.rules, net.start, [...many, proposing(bob, add())]).receipts.map(verdict);
+    const verdicts = applyAndDeclare(net.rules, net.start, [...many, proposing(bob, add())]).receipts.map(verdict);
     expect(verdicts).toEqual(['ok', 'ok', 'ok', 'ok', 'TOO_MANY_PROPOSALS', 'ok']);
   });
 
@@ -368,7 +365,7 @@ describe('a proposal is refused', () => {
     const [first, again, anew] = [proposing(alice, add()), proposing(alice, add()), proposing(alice, add())];
     const withdrawing = (sender: TestAccount) => transaction(sender, [op(withdraw, { proposal: first.id })]);
     const steps = [first, again, ...[clerk, bob, alice, alice].map(withdrawing), anew];
-    const { receipts } = applyTransactions(net.rules, net.start, steps);
+    const { receipts } = applyAndDeclare(net.rules, net.start, steps);
     expect(receipts[1]).toMatchObject({ code: 'ALREADY_PROPOSED', concerns: first.id });
     const after = ['NOT_AUTHORISED', 'NOT_VOTED', 'ok', 'UNKNOWN_PROPOSAL', 'ok'];
     expect(receipts.slice(2).map(verdict)).toEqual(after);
@@ -381,7 +378,7 @@ describe('a vote is refused', () => {
       json.validators[1]!.member = 'org0';
     });
     const proposal = proposing(alice, add());
-    const { receipts } = applyTransactions(net.rules, net.start, [
+    const { receipts } = applyAndDeclare(net.rules, net.start, [
       proposal,
       voting(clerk, 'f'.repeat(64) as TransactionId),
       voting(alice, 'f'.repeat(64) as TransactionId),
@@ -398,11 +395,11 @@ describe('a vote is refused', () => {
   });
 
   it('if it would cause a second change in one block, and can be repeated in the next', () => {
-    const net = network(ofOne);
+    const net = network(ofOne, AT_ONCE);
     const [first, second] = [proposing(alice, remove(3)), proposing(alice, remove(2))];
-    const { state, receipts } = applyTransactions(net.rules, net.start, [first, second]);
+    const { state, receipts } = applyAndDeclare(net.rules, net.start, [first, second]);
     expect(receipts.map(verdict)).toEqual(['ok', 'ALREADY_CHANGED']);
-    expect(applyTransactions(net.rules, state, [proposing(alice, remove(2))]).state.validators).toHaveLength(2);
+    expect(applyAndDeclare(net.rules, state, [proposing(alice, remove(2))]).state.validators).toHaveLength(2);
   });
 
   it('if it would add a validator of a member whose only voter was suspended since', () => {
@@ -413,7 +410,7 @@ describe('a vote is refused', () => {
     const voter = op(addAccount, { member: member('org9'), holders: { threshold: 1, keys: stranger.keys }, roles });
     const silenced = op(updateAccount, { account: stranger.address, roles, suspended: true });
     const proposal = proposing(bob, add(110, 10, 'org9'));
-    const { receipts } = applyTransactions(net.rules, net.start, [
+    const { receipts } = applyAndDeclare(net.rules, net.start, [
       ...[transaction(alice, [admitted, connected, voter]), proposal, transaction(alice, [silenced])],
       voting(manager, proposal.id),
     ]);
@@ -421,18 +418,16 @@ describe('a vote is refused', () => {
   });
 
   it('if the proposed change has become impossible', () => {
-    const net = network();
+    const net = network(undefined, AT_ONCE);
     const [a, b] = [proposing(alice, remove(3)), proposing(bob, remove(3))];
-    const first = applyTransactions(net.rules, net.start, [
+    const first = applyAndDeclare(net.rules, net.start, [
       a,
       b,
       voting(bob, a.id),
       voting(alice, b.id),
       voting(manager, a.id),
     ]).state;
-    expect(verdict(applyTransactions(net.rules, first, [voting(manager, b.id)]).receipts[0]!)).toBe(
-      'UNKNOWN_VALIDATOR',
-    );
+    expect(verdict(applyAndDeclare(net.rules, first, [voting(manager, b.id)]).receipts[0]!)).toBe('UNKNOWN_VALIDATOR');
   });
 });
 
@@ -449,7 +444,7 @@ describe('an administrator', () => {
     [' also in a staking network', stakingLedger(ofAlice)],
   ])('is appointed and removed by a quorum%s, except for the last one', (_, net) => {
     const [made, unmade] = [proposing(bob, administrator(bob)), proposing(bob, administrator(alice, false))];
-    const { receipts } = applyTransactions(net.rules, net.start, [
+    const { receipts } = applyAndDeclare(net.rules, net.start, [
       ...[admits(bob), unmade, made],
       ...[unmade, made, unmade].map(each => voting(manager, each.id)),
       ...[admits(alice), admits(bob)],
@@ -467,18 +462,18 @@ describe('a tally', () => {
     const first = proposing(alice, setPower(0, 13));
     const removing = [3, 2].map(i => proposing(alice, remove(i)));
     const [one, two] = removing.map(({ id }) => [voting(bob, id), voting(manager, id)]);
-    const open = applyTransactions(net.rules, net.start, [first, voting(bob, first.id), ...removing]).state;
-    const alone = applyTransactions(net.rules, applyTransactions(net.rules, open, one!).state, two!).state;
+    const open = applyAndDeclare(net.rules, net.start, [first, voting(bob, first.id), ...removing]).state;
+    const alone = applyAndDeclare(net.rules, applyAndDeclare(net.rules, open, one!).state, two!).state;
     expect(alone.validators).toHaveLength(2);
-    const { receipts, state } = applyTransactions(net.rules, alone, [voting(bob, first.id)]);
+    const { receipts, state } = applyAndDeclare(net.rules, alone, [voting(bob, first.id)]);
     expect(receipts.map(verdict)).toEqual(['ok']);
     expect(state.validators.map(each => each.power).sort()).toEqual([12, 13]);
   });
 
   it('does not count members that have lost their validators since they voted', () => {
-    const net = network();
+    const net = network(undefined, AT_ONCE);
     const [proposal, leaving] = [proposing(bob, setPower(0, 11)), proposing(alice, remove(1))];
-    const { state, receipts } = applyTransactions(net.rules, net.start, [
+    const { state, receipts } = applyAndDeclare(net.rules, net.start, [
       ...[proposal, leaving],
       ...[voting(bob, leaving.id), voting(manager, leaving.id)],
       voting(alice, proposal.id),
@@ -488,10 +483,10 @@ describe('a tally', () => {
   });
 
   it('uses the current power of the members, and only counts votes of accounts with the role', () => {
-    const net = network();
+    const net = network(undefined, AT_ONCE);
     const clerkVotes = op(updateAccount, { account: clerk.address, roles: ['submit', 'validate'], suspended: false });
     const proposal = proposing(bob, add());
-    const { receipts } = applyTransactions(net.rules, net.start, [
+    const { receipts } = applyAndDeclare(net.rules, net.start, [
       proposal,
       transaction(manager, [clerkVotes]),
       voting(clerk, proposal.id),

@@ -8,9 +8,12 @@ import { type Message, signed } from '../../../../consensus/bft/messages.ts';
 import type { Write } from '../../../../consensus/core.ts';
 import { noveltyOf } from '../../../../consensus/votes.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
+import { declarationBody } from '../../../../ledger/system/validators/declare-ready.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
-import type { BlockId } from '../../../../ledger/types/ids.ts';
+import type { BlockId, ChainId, PublicKey } from '../../../../ledger/types/ids.ts';
+import type { TransactionBody } from '../../../../ledger/types/transaction.ts';
 import { createGuard } from '../../../../node/signer/guard.ts';
+import { declarationRequest, signedBytesOf } from '../../../../node/signer/wire.ts';
 import { CHAIN, QUIET } from './fixtures.ts';
 
 const key: SecretKey = { type: 'ed25519', secret: new Uint8Array(32).fill(9) };
@@ -75,4 +78,25 @@ it('never signs two statements that contradict each other, nor conceals a commit
     }
   });
   await fc.assert(check, { numRuns: 300 });
+});
+
+it("signs a transaction only if it does nothing but declare its own validator's readiness", async () => {
+  const guard = failingDisk().start(0, false);
+  const isSigned = async (body: TransactionBody) => {
+    const signature = (await guard(declarationRequest(body))).subarray(5);
+    return signature.length === 64 && verify(self, signedBytesOf(body), signature);
+  };
+  const declaring = (validator: PublicKey) =>
+    declarationBody(CHAIN, 1, { validator, subject: 'ab'.repeat(32), height: 1 });
+  const own = declaring(self);
+  const other = declaring(publicKeyOf({ ...key, secret: new Uint8Array(32) }));
+  const bodies = [
+    own,
+    other,
+    { ...own, sender: other.sender },
+    { ...own, chainId: 'other' as ChainId },
+    { ...own, operations: [...own.operations, ...own.operations] },
+    { ...own, operations: [{ ...own.operations[0]!, kind: 'tokens.transfer' }] },
+  ];
+  expect(await Promise.all(bodies.map(isSigned))).toEqual([true, false, false, false, false, false]);
 });

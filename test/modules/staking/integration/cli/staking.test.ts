@@ -207,7 +207,7 @@ it('bond and unbond refuse what would leave the network without a quorum, unless
   const bond = ['staking', 'bond', absent, '--amount', '2000000', '--wallet', 'treasury', '--offline'];
   const unbond = ['staking', 'unbond', running, '--amount', '2999999', '--wallet', 'org0', '--offline'];
   for (const command of [bond, unbond]) {
-    const refusal = expect.stringMatching(/^error: QUORUM_AWAY: .+ not voting: absent of org0; .+--anyway/);
+    const refusal = expect.stringMatching(/^error: QUORUM_AWAY: .+ absent of org0 is not connected .+--anyway/);
     expect(await run(...command)).toMatchObject({ code: 1, stderr: refusal });
     await succeed(...command, '--anyway');
   }

@@ -16,6 +16,7 @@ test('validator_list and validator_listProposals return validators and proposals
     {
       id: PROPOSAL_ID,
       change: { type: 'remove', key: publicKeyText(validators[0]!.key) },
+      isUnchecked: false,
       proposer: 'org',
       until: new Date(TIME + 1_000_000).toISOString(),
       // The member `shop` has voted too, but has no validator.
@@ -24,6 +25,14 @@ test('validator_list and validator_listProposals return validators and proposals
       needed: 7,
     },
   ]);
+});
+
+test('validator_listAwaited lists no open proposal, and validator_pollReadiness takes only a change', async () => {
+  expect((await rpc.call('validator_listAwaited')).items).toEqual([]);
+  const change = { type: 'remove', key: publicKeyText(validators[0]!.key) };
+  expect(await rpc.call('validator_pollReadiness', { change })).toEqual({ needed: 0, validators: [] });
+  for (const wrong of [{ type: 'rules', version: 1 }, { ...change, key: 'ed25519:00' }, { type: 'other' }])
+    expect((await rpc.refused('validator_pollReadiness', { change: wrong })).data.code).toBe('INVALID_PARAMS');
 });
 
 test('validator_getParameters returns what genesis sets, with the ranges of votes', async () => {

@@ -10,21 +10,23 @@ const keyOf = (byte: number) => `ed25519:${String(byte).padStart(2, '0').repeat(
 const validators = [1, 2, 3].map(i => ({ key: keyOf(i), name: `node${i}`, member: `org${i}`, power: 1 }));
 const proposal = 'ab'.repeat(32);
 
-let engine = 'pbft';
+const away = { code: 'QUORUM_AWAY', message: 'is not connected', hint: 'start it' };
+const polled = validators.map((each, i) => ({ ...each, obstacle: i < 2 ? null : away }));
 let node: StubServer;
 
 /** Answers of the first validator, which is connected to the second. */
 const answers: Record<string, () => unknown> = {
   chain_getStatus: () => ({
     chainId: 'test',
-    engine,
+    engine: 'pbft',
     finalityDepth: 0,
+    rulesVersion: 8,
     now: new Date().toISOString(),
     limits: { offlineWindowMs: 86_400_000 },
   }),
   node_getInfo: () => ({ validatorKey: keyOf(1) }),
   node_getPeers: () => ({ items: [{ validatorKey: keyOf(2) }, { validatorKey: null }], next: null }),
-  node_pollValidators: () => ({ silent: [] }),
+  validator_pollReadiness: () => ({ needed: 3, validators: polled }),
   validator_list: () => ({ items: validators.slice(0, 2), next: null }),
   validator_listProposals: () => ({
     items: [{ id: proposal, change: { type: 'add', ...validators[2] } }],
@@ -35,7 +37,8 @@ const answers: Record<string, () => unknown> = {
 beforeAll(async () => {
   node = await startStubServer(method => {
     const answer = answers[method];
-    return answer ? { result: answer() } : failure('NOT_FOUND', -32004);
+    if (answer) return { result: answer() };
+    return method === 'validator_pollReadiness' ? failure('METHOD_NOT_FOUND', -32601) : failure('NOT_FOUND', -32004);
   });
   await runCli(['wallet', 'create', 'org1'], { env });
 });
@@ -48,40 +51,22 @@ const third = ['propose', 'add', keyOf(3), '--name', 'node3', '--member', 'org3'
 it.each([
   ['proposed', third],
   ['voted for', ['vote', proposal]],
-])('a change that would leave the network without a quorum is not %s without --anyway', async (_what, args) => {
-  engine = 'pbft';
+])('a validator that is not ready is noted when a change is %s, as the ledger waits for it', async (_what, args) => {
   const { code, stderr } = await signed(...args);
-  expect(stderr).toMatch(
-    /^error: QUORUM_AWAY: .+ a voting power of 3, .+ have 2, .+node3 of org3; .+three more blocks.+--anyway/,
+  expect([code, stderr]).toEqual([0, 'note: node3 of org3 is not connected (QUORUM_AWAY): start it\n']);
+});
+
+it('a new key for a validator that is needed is proposed only with --anyway, and then unchecked', async () => {
+  const replacing = ['propose', 'replace', keyOf(1), keyOf(3)];
+  expect((await signed(...replacing)).stderr).toMatch(
+    /^error: QUORUM_AWAY: .+; keep the old key in use until .+--anyway/,
   );
-  expect(code).toBe(1);
-  expect((await signed(...args, '--anyway')).code).toBe(0);
-});
-
-it('nobody is told to use the new key of a validator before the vote, which would take away the vote of the old one', async () => {
-  engine = 'pbft';
-  const { stderr } = await signed('propose', 'replace', keyOf(1), keyOf(9));
-  expect(stderr).toMatch(
-    /^error: QUORUM_AWAY: .+node1 of org1 with its new key; keep the old key in use until .+--anyway/,
-  );
-});
-
-it('a change that leaves a quorum of running validators is proposed', async () => {
-  engine = 'pbft';
-  expect((await signed('propose', 'remove', keyOf(2))).code).toBe(0);
-});
-
-it('a new validator that is not connected is noted if the others can do without it', async () => {
-  engine = 'raft';
-  for (const args of [third, ['vote', proposal]]) {
-    const { code, stderr } = await signed(...args);
-    expect([code, stderr]).toEqual([0, expect.stringMatching(/^note: node3 of org3 is not connected .+\n$/)]);
-  }
-  expect((await signed('propose', 'remove', keyOf(2))).stderr).toBe('');
+  const { tx } = (await signed(...replacing, '--anyway')).json<{ tx: string }>();
+  expect(atob(tx)).toContain('validators.proposeUnchecked');
+  answers.validator_pollReadiness = () => ({ needed: 0, validators: [] });
 });
 
 it('a new validator with another key than its node has is neither proposed nor voted for without --anyway', async () => {
-  engine = 'raft';
   answers.node_getPeers = () => ({
     items: [{ validatorKey: keyOf(2) }, { nodeKey: keyOf(43), validatorKey: keyOf(33) }],
     next: null,
@@ -97,10 +82,6 @@ it('a new validator with another key than its node has is neither proposed nor v
   }
   const running = ['propose', 'add', keyOf(33), '--name', 'node3', '--member', 'org3'];
   expect((await signed(...running)).stderr).toBe('');
-  engine = 'pbft';
-  expect((await signed(...running)).stderr).toMatch(
-    /^note: node3 of org3 will be needed for every block; .+--votes-lost/,
-  );
 });
 
 it('tx show names the change that a vote is for, unless the node answers with another transaction', async () => {
@@ -122,9 +103,8 @@ it('tx show names the change that a vote is for, unless the node answers with an
   expect(offline.stdout).toMatch(/change +not known: with --genesis/);
 });
 
-it('a standby pair does not propose an engine under which it could not vote', async () => {
-  engine = 'pbft';
-  answers.node_getInfo = () => ({ validatorKey: keyOf(1), standbyRole: 'primary' });
-  expect((await signed('propose', 'engine', 'raft')).stderr).toMatch(/^error: STANDBY_PAIR: .+ under raft; stop/m);
-  expect((await signed('propose', 'engine', 'raft', '--anyway')).code).toBe(0);
+it('a node of an earlier release, which guards no vote, is not used without --anyway', async () => {
+  delete answers.validator_pollReadiness;
+  expect((await signed('propose', 'rules', '8')).stderr).toMatch(/^error: RELEASE_TOO_OLD: .+upgrade the node/);
+  expect((await signed('propose', 'rules', '8', '--anyway')).code).toBe(0);
 });
