@@ -24,6 +24,8 @@ export interface Disclosure {
 export interface Disclosed extends Anchor {
   readonly key: string;
   readonly value: Bytes;
+  /** As {@link anchorOf} takes it. Installed modules get it from version 8 of the rules on. */
+  readonly versionId: Hash;
 }
 
 /** Any account of a collection can anchor any id. Only an anchor by the author says who has written the version. */
@@ -43,12 +45,12 @@ function isInForeignFolder(state: StateReader, { collection, account, member }: 
   return folder !== member || !hasBelongedTo(state, account, member);
 }
 
-/** The same as {@link disclosed}, with the id of the version, for a caller that has a meter of its own. */
+/** The same as {@link disclosed}, for a caller that has a meter of its own. */
 export function checkDisclosure(
   { state, chainId }: Pick<Context, 'state' | 'chainId'>,
   { version, body }: Disclosure,
   charge: (weight: number) => void,
-): { readonly id: Hash; readonly shown: Disclosed } | null {
+): Disclosed | null {
   charge(VERSION_WEIGHT);
   const decoded = decode(codec, version);
   if (!decoded.ok) return null;
@@ -58,13 +60,14 @@ export function checkDisclosure(
   const anchor = anchorByAuthor(state, header, id);
   if (anchor === null || isInForeignFolder(state, anchor, header.key)) return null;
   charge(Math.floor(body.length / HASHED_BYTES_PER_WEIGHT));
-  return isBodyOf(header, body) ? { id, shown: { ...anchor, key: header.key, value: valueIn(body) } } : null;
+  return isBodyOf(header, body) ? { ...anchor, key: header.key, value: valueIn(body), versionId: id } : null;
 }
 
 /**
  * Returns null unless `version` is a value that its author may write and has anchored, and `body` is its body. The
  * public key and the signature in `version` are not checked, because the author has signed the anchor. So other bytes
- * can have the same result: never tell disclosures apart by `version`.
+ * can have the same result: tell disclosures apart by `versionId`, and never by `version`.
  */
-export const disclosed = (context: Pick<Context, 'state' | 'chainId'>, version: Bytes, body: Bytes): Disclosed | null =>
-  checkDisclosure(context, { version, body }, weight => weigh(context, weight))?.shown ?? null;
+export function disclosed(context: Pick<Context, 'state' | 'chainId'>, version: Bytes, body: Bytes): Disclosed | null {
+  return checkDisclosure(context, { version, body }, weight => weigh(context, weight));
+}

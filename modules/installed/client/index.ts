@@ -2,9 +2,9 @@
 
 export { sha256Hex } from '#crypto';
 export * from '../../../ledger/module/contract.ts';
-export { anchorOf } from '../../collections/rules/disclosure.ts';
+export { anchorOf, type Disclosed, disclosed } from '../../collections/rules/disclosure.ts';
 export { amountHeld, holderOf, isRecalled, wasDelivered } from '../../supply/rules/questions.ts';
-export { accountOf, type Disclosed, disclosed, moduleAccount, type Payment, pay } from '../rules/calls.ts';
+export { accountOf, moduleAccount, type Payment, pay } from '../rules/calls.ts';
 export type { Signers } from '../rules/signers.ts';
 export {
   type ListedEntry,

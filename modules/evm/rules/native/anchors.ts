@@ -24,8 +24,8 @@ export function readAnchor({ state }: NativeContext, args: Arguments): NativeRes
 export function readDisclosed(context: NativeContext, weigh: Weigh, args: Arguments): NativeResult {
   const checked = checkDisclosure(context, { version: args.bytes(0), body: args.bytes(1) }, weigh);
   if (checked === null) throw new Reverted('NOT_AN_ANCHORED_VALUE');
-  const { collection, key, account, member, time, value } = checked.shown;
-  const id = BigInt(`0x${checked.id}`);
+  const { collection, key, account, member, time, value, versionId } = checked;
+  const id = BigInt(`0x${versionId}`);
   const author = BigInt(evmAddressOf(account));
   return returnStruct([id, utf8(collection), utf8(key), author, utf8(member), secondsOf(time), value]);
 }

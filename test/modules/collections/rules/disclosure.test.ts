@@ -47,7 +47,7 @@ it('shows a value with its anchor, once its author has anchored it', () => {
   send(bob, anchoring(bid));
   const anchor = { collection: 'bids', account: bob.address, member: 'org1', time: time() };
   expect(anchorOf(view(), bob.address, bid.id)).toEqual(anchor);
-  expect(open(bid)).toEqual({ ...anchor, key: 'Äpfel', value: utf8('1.85') });
+  expect(open(bid)).toEqual({ ...anchor, key: 'Äpfel', value: utf8('1.85'), versionId: bid.id });
   expect(open(bid, view(), 'another' as ChainId)).toBeNull();
 });
 
