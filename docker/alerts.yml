@@ -152,6 +152,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} waits for a write that does not finish"
           description: "Check the disk that holds `data/`. The node continues by itself when the write is done."
+      - alert: QuorateCannotWrite
+        expr: quorate_node_unready{code=~"DISK_FULL|STORE_FAILED"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write one of its stores"
+          description: "`/health/ready` names the directory. Free space there, or correct what the log reports. The node continues by itself."
       - alert: QuorateDatabaseSlow
         expr: rate(quorate_storage_stall_seconds_total[5m]) > 0.5
         for: 5m

@@ -175,6 +175,11 @@ it.each([
     [samplesOf('quorate_node_unready', '0x20 1x20', ',code="DISK_STALLED"')],
     ['QuorateDiskStalled'],
   ],
+  [
+    'whose disks are full',
+    [samplesOf('quorate_node_unready', '0x20 1x20', ',code="DISK_FULL"')],
+    ['QuorateCannotWrite'],
+  ],
   ['whose databases are slow', [samplesOf('quorate_storage_stall_seconds_total', '0+12x40')], ['QuorateDatabaseSlow']],
   [
     'whose signers are slow',
