@@ -40,6 +40,10 @@ const JSON_HELP = paragraph(
   'JSON is one object, or @FILE. Amounts are base units in quotes, and an address can be the name of a wallet.',
 );
 
+const SIGNERS_HELP = paragraph(
+  'An operation that several members sign runs when its event says missing=0. If missing is empty, it had run before.',
+);
+
 /** Unlike `JSON.parse`, the ledger's parser refuses a field that stands twice. */
 function objectIn(argument: string): JsonRecord {
   const text = argument.startsWith('@') ? readText(argument.slice(1)) : argument;
@@ -193,6 +197,7 @@ export function registerCalls(group: Command): void {
   withSendOptions(group.command('send <module.operation> [json]').description('send an operation of a module'))
     .requiredOption('--wallet <name>', 'the account that sends it')
     .addHelpText('after', JSON_HELP)
+    .addHelpText('after', SIGNERS_HELP)
     .addHelpText('after', `\nExample:\n  quorate module send counter.add '{"amount": "2"}' --wallet org0`)
     .action(sendAction(operationOf));
   group
