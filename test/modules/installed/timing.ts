@@ -77,7 +77,9 @@ const REFERENCE = { statement: "record['k' + i] = i", setUp: '' };
 /** The slowest case takes about four times as long as the reference. A fault takes more with each unit of weight. */
 const RATIO_MAX = 12;
 
-/** The garbage of an earlier run can be collected in any one run. */
+/** Below it, collecting the garbage of earlier runs can take longer than a run. */
+const SHORT_WEIGHT = 50_000;
+
 const leastOf = (count: number, run: () => Timing): Timing =>
   Array.from({ length: count }, run).reduce((a, b) => (a.microseconds <= b.microseconds ? a : b));
 
@@ -85,7 +87,10 @@ const leastOf = (count: number, run: () => Timing): Timing =>
 export function expectBounded(trials: readonly Trial[], weight: number, rulesVersion: number, seed: number): void {
   const reference = (): number => timeOf(REFERENCE, weight, rulesVersion).microseconds;
   const before = reference();
-  const timings = trials.map(trial => ({ ...trial, ...leastOf(2, () => timeOf(trial, weight, rulesVersion, seed)) }));
+  const timings = trials.map(trial => ({
+    ...trial,
+    ...leastOf(weight < SHORT_WEIGHT ? 2 : 1, () => timeOf(trial, weight, rulesVersion, seed)),
+  }));
   const microsecondsMax = (RATIO_MAX * (before + reference())) / 2;
   const wrong = timings.filter(each => !each.hasBegun || each.failure !== null || each.microseconds > microsecondsMax);
   expect(wrong, `seed ${seed}, at most ${microsecondsMax} µs`).toEqual([]);
