@@ -66,7 +66,8 @@ const definitions = {
     help: '1 for each reason why /health/ready responds with 503',
     labels: ['code'],
     values: Object.keys(UNREADY_CODES),
-    alarm: '1 with the code `DISK_STALLED`: check the disk. The node continues by itself.',
+    alarm:
+      '1 with the code `DISK_STALLED`, `DISK_FULL` or `STORE_FAILED`: check the disk. The node continues by itself.',
   },
   quorate_consensus_height: {
     type: 'gauge',
