@@ -45,18 +45,19 @@ export function pinExport<T extends Nodes>(nodes: T, { genesis }: GenesisOptions
 }
 
 /**
- * For what signs with a wallet. Its network is that of earlier runs, else that of `--genesis`, else that of the home's
- * genesis.json, else that of the first node that answers. Throws OTHER_NETWORK, or GENESIS_NEEDED if only a node tells
- * the network and the home cannot remember it.
+ * For what signs with a wallet. Its network is that of earlier runs, else that of `--genesis`, else `storedId`, which
+ * the state of an earlier release names, else that of the home's genesis.json, else that of the first node that answers.
+ * Throws OTHER_NETWORK, or GENESIS_NEEDED if only a node tells the network and the home cannot remember it.
  */
 export async function pinWallet<T extends Nodes & { readonly home: string }>(
   context: T,
   { wallet, genesis }: GenesisOptions & { readonly wallet: string },
+  storedId?: string,
 ): Promise<T> {
   const folder = new WalletFolder(context.home, wallet);
   const remembered = folder.genesisId();
   const ofHome = join(context.home, 'genesis.json');
-  const named = genesis ?? remembered ?? (existsSync(ofHome) ? ofHome : undefined);
+  const named = genesis ?? remembered ?? storedId ?? (existsSync(ofHome) ? ofHome : undefined);
   const genesisId = named === undefined ? undefined : genesisIdOf(named);
   if (remembered !== undefined && genesisId !== remembered) throw folder.otherNetwork(remembered, genesisId!);
   if (genesisId === undefined) folder.checkWritable();

@@ -31,7 +31,7 @@ import { thingStates } from './retries.ts';
 import { captureAllOrNone } from './rollback.ts';
 import { openStore } from './store.ts';
 import type { AllowedHosts } from './subscriptions/allowed-hosts.ts';
-import { startSubscriptions } from './subscriptions/subscriptions.ts';
+import { newestNetworkOf, startSubscriptions, type Webhook } from './subscriptions/subscriptions.ts';
 
 interface Settings extends GenesisOptions {
   readonly walletName: string;
@@ -47,14 +47,20 @@ interface Settings extends GenesisOptions {
 
 export async function serve(settings: Settings, given: Context): Promise<void> {
   const { walletName, wallet, port, access, conceal, contexts, onConflict, allowedHosts } = settings;
-  const context = await pinWallet(given, { wallet: walletName, genesis: settings.genesis });
-  const { home, output } = context;
-  const folder = new WalletFolder(home, walletName).path;
+  const folder = new WalletFolder(given.home, walletName).path;
   const unlock = await lockFolder(folder);
+  const store = openStore(folder);
+  const webhooks = store.table<Webhook>('webhooks');
+  const pinning = pinWallet(given, { wallet: walletName, genesis: settings.genesis }, newestNetworkOf(webhooks));
+  const context = await pinning.catch(error => {
+    store.close();
+    unlock();
+    throw error;
+  });
+  const { output } = context;
   const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
   ignoreStdoutErrors();
   const repository = new Repository(context.urls, context.pin);
-  const store = openStore(folder);
   const jobs = new CaptureJobs({
     documents: openAcceptedDocuments(folder),
     // Documents that were left may have come when nothing was to be concealed yet.
@@ -86,7 +92,7 @@ export async function serve(settings: Settings, given: Context): Promise<void> {
   try {
     const ledger = followLedger(context.rpc, repository, stopped);
     const subscriptions = startSubscriptions({
-      webhooks: store.table('webhooks'),
+      webhooks,
       ledger,
       allowedHosts,
       stopped,

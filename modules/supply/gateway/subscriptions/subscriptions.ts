@@ -71,6 +71,14 @@ const viewOf = (webhook: Webhook, error: string | null) => ({
   ...(error !== null && { lastError: error }),
 });
 
+/** The genesis id of the latest webhook that names one. Release 0.3.0 stored its network nowhere else. */
+export const newestNetworkOf = (webhooks: Table<Webhook>): string | undefined =>
+  webhooks
+    .list()
+    .map(([, webhook]) => webhook)
+    .sort((a, b) => a.createdAt - b.createdAt)
+    .findLast(({ genesisId }) => genesisId !== undefined)?.genesisId;
+
 export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
   const { webhooks, ledger, allowedHosts, onSubscription, stopped } = ports;
   const running = new Map<string, Running>();

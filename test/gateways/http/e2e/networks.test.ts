@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { pinWallet } from '../../../../cli/gateway/network.ts';
+import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
 import { nodesAt } from '../../../../cli/ledger/nodes.ts';
 import { nodeHomes } from '../../../../cli/network/directory.ts';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
@@ -12,8 +13,10 @@ import { NetworkPin } from '../../../../client/rpc/network-pin.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { Follower } from '../../../../gateways/follower/follower.ts';
 import { createLedger } from '../../../../gateways/http/ledger.ts';
+import { genesisId as idOf } from '../../../../ledger/genesis/genesis.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { Repository } from '../../../../modules/supply/gateway/queries/repository.ts';
+import { openStore } from '../../../../modules/supply/gateway/store.ts';
 import { expectRefusal } from '../../../e2e/command-line.ts';
 import { createFundedNetwork, newKey } from '../../../support/funded-network.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
@@ -73,8 +76,14 @@ it('keeps to its first network across restarts, although another one has the sam
   ];
   for (const command of commands) expect(await expectRefusal(command), command.join(' ')).toBe('OTHER_NETWORK');
 
-  // A home of an earlier release remembers nothing, but may have the genesis.
+  // A home of an earlier release remembers nothing, but may have a subscription or the genesis.
   const folder = join(plan.home, 'gateway', plan.wallet);
+  const genesisId = idOf(readGenesis(genesisOf(a)));
+  rmSync(join(folder, `genesis-${genesisId}`));
+  const store = openStore(folder);
+  store.table('webhooks').set(['id', { genesisId, createdAt: 1 }]);
+  store.close();
+  expect(await expectRefusal(['supply', 'gateway', '--port', '0', ...signing])).toBe('OTHER_NETWORK');
   rmSync(folder, { recursive: true });
   copyFileSync(genesisOf(a), join(plan.home, 'genesis.json'));
   await expect(startGateway(onB)).rejects.toThrow(/OTHER_NETWORK.*--genesis/);
