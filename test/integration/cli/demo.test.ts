@@ -92,6 +92,16 @@ describe('the directory of the demo', () => {
     expect(() => checkDemoDirectory(join(root, 'link'))).toThrow(notOurs(/not a directory/));
   });
 
+  it('may have the network that a gateway remembers, but not its documents', () => {
+    const home = marked('served');
+    const folder = join(home, 'gateway', 'alice');
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, `genesis-${'ab'.repeat(32)}`), '');
+    checkDemoDirectory(home);
+    writeFileSync(join(folder, 'waiting.jsonld'), '{}');
+    expect(() => checkDemoDirectory(home)).toThrow(notOurs(/gateway/));
+  });
+
   it('is left unchanged by the command if the demo did not create it', async () => {
     const home = join(root, 'foreign', '.quorate');
     mkdirSync(home, { recursive: true });
