@@ -343,7 +343,11 @@ it('installs a module in a node that runs, and in one that has stopped for the l
   await north.run('quorate validators propose module counter.js --wallet north');
 
   await pack('tally');
-  await north.run('quorate validators propose module counter.js --wallet north --anyway --timeout 10s || true');
+  await north.follow('Installing a module');
+  await north.run('quorate validators propose module counter.js --wallet north');
+  await north.kubelet.stop('quorate');
+  await north.run('rm home-quorate-0/modules/$(sha256sum counter.js | cut -c -64).js');
+  await north.kubelet.start('quorate');
   await north.kubelet.untilLogged('quorate', 'node', 'error: MODULE_NOT_INSTALLED: ');
   await north.follow('Installing a module', 1);
   await north.startStopped();
