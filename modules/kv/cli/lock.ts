@@ -92,7 +92,7 @@ export function registerKvLock(kv: Command): void {
       const record = (operation: Operation) => recordWith(lock, synced, holder, operation);
       // Before version 8 of the rules, the check passes once a key of an earlier release has expired.
       const isDone = async (key: string): Promise<boolean> =>
-        unwrap(recordIn(await rpc.call('kv_get', { key }))) !== null ||
+        unwrap(recordIn(await rpc.call('kv_get', { key }, { retryTimeoutMs: options.ttl }))) !== null ||
         !(await record(operationOf(check, { key, condition: ABSENT })));
       try {
         if (doneKey !== null && (await isDone(doneKey))) {

@@ -205,7 +205,7 @@ it('once() returns the operation that docs/applications.md describes for other l
     operationOf(put, {
       key: 'org0/once/invoice-4711',
       value: sha256(alone),
-      ttlMs: 31_622_400_000,
+      ttlMs: null,
       condition: { type: 'absent' },
     }),
   );
