@@ -266,7 +266,7 @@ test('a transaction shows its status', async () => {
     'Refused: the balance was too low (0.03 QRT). Nothing was changed. INSUFFICIENT_BALANCE, final',
   );
   const key = 'org/once/rent';
-  const name = { key, value: '', ttlMs: TTL_MS_MAX, condition: { type: 'absent' } };
+  const name = { key, value: Buffer.alloc(32).toString('base64'), ttlMs: TTL_MS_MAX, condition: { type: 'absent' } };
   const { transaction } = known.value;
   const named = { ...transaction, operations: [{ kind: 'kv.put', payload: name }, ...transaction.operations] };
   const again = {
