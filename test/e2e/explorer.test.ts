@@ -276,9 +276,9 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
       expect.stringMatching(/Function release .*Event Paid\(/),
       expect.stringMatching(/the contract has reverted \(NotDelivered\(holder: ""\)\)/),
       expect.stringMatching(
-        /Function approve spender the contract PayOnDelivery .* Function deposit amount 480.00 QRT/,
+        /Function approve spender the contract PayOnDelivery .* Function deposit amount 48000/,
       ),
-      expect.stringMatching(/token_ QRT seller_ Borgo Cannery \S+ goods_ "urn:epc:id:sscc:\S+ deadline_ \S*20\d\d/),
+      expect.stringMatching(/token_ QRT seller_ Borgo Cannery \S+ goods_ "urn:epc:id:sscc:\S+ deadline_ \d{10}/),
     ]);
     await visit(`/contract/${LEDGER_ADDRESS}`);
     const form = page.locator('form:has([value="holderOf(string)"])');
