@@ -18,6 +18,7 @@ import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { numericChainId } from '../../rules/addresses.ts';
+import { NONCE_MAX } from '../../rules/port.ts';
 import type { DumpedAccount } from './account.ts';
 import { readAddressList } from './address-list.ts';
 import { checkedRootOf } from './completeness.ts';
@@ -135,15 +136,13 @@ function summaryOf({ accounts, state, parameters, tokens, undelegated }: Convers
   };
 }
 
-const NONCE_LAST = 2n ** 64n - 1n;
-
 function* warningsOf({ undelegated, accounts }: Conversion, { erc20 = [] }: ImportOptions): Generator<string> {
   if (undelegated.length > 0)
     yield `the delegations (EIP-7702) of ${undelegated.length} addresses, such as ${undelegated[0]}, ` +
       'are left out: only their own keys can send for them';
   for (const { address } of erc20)
     yield `only the balances of ${address} are imported: its allowances and its other functions end`;
-  const exhausted = accounts.filter(({ nonce }) => nonce === NONCE_LAST);
+  const exhausted = accounts.filter(({ nonce }) => nonce === NONCE_MAX);
   if (exhausted.length > 0)
     yield `${exhausted.length} addresses, such as ${exhausted[0]!.address}, have the last nonce: ` +
       'as on the old chain, they can neither send transactions nor create contracts (EIP-2681)';
