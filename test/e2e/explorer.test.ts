@@ -275,9 +275,7 @@ describe.skipIf(!hasBrowser)('the explorer', () => {
     expect(pages).toEqual([
       expect.stringMatching(/Function release .*Event Paid\(/),
       expect.stringMatching(/the contract has reverted \(NotDelivered\(holder: ""\)\)/),
-      expect.stringMatching(
-        /Function approve spender the contract PayOnDelivery .* Function deposit amount 48000/,
-      ),
+      expect.stringMatching(/Function approve spender the contract PayOnDelivery .* Function deposit amount 48000/),
       expect.stringMatching(/token_ QRT seller_ Borgo Cannery \S+ goods_ "urn:epc:id:sscc:\S+ deadline_ \d{10}/),
     ]);
     await visit(`/contract/${LEDGER_ADDRESS}`);
