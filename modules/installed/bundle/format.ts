@@ -27,7 +27,7 @@ export const invalidModule = (
 
 /** Throws MODULE_INVALID with a line for each problem, if there are any. */
 export function refuseAll(problems: readonly string[]): void {
-  if (problems.length > 0) throw invalidModule(problems.join('\n'));
+  if (problems.length > 0) throw invalidModule(problems.join(';\n'));
 }
 
 /** Editors and git change the line ends of a file, and that must not change its hash. */
