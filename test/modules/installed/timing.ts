@@ -33,7 +33,7 @@ export const TRIALS: readonly Trial[] = Object.entries(WORST_CASES).flatMap(([na
 
 const BOOKS = `const books = listedEntry(list(oneOf(Array.from({ length: 512 }, (_, j) => 'aaaaaaa' + (1000 + j))), 99),
   id => \`probe/book/\${id}\`);`;
-const COLLIDING = collidingIntegers(6_400).join();
+const COLLIDING = collidingIntegers(36_000);
 const { tree } = createTestLedger().start;
 
 export interface Timing {
@@ -53,7 +53,7 @@ export function timeOf(
 ): Timing {
   const body = `const n = ${Math.floor(weight / 2_560) * 1_024}; const seed = ${seed};
     const map = new Map(); const set = new Set(); const record = {};
-    const colliding = count => '${setUp.includes('colliding') ? COLLIDING : ''}'.split(',', count).map(Number);
+    const colliding = count => '${setUp.includes('colliding') ? COLLIDING.slice(0, weight / 7) : ''}'.split(',', count).map(Number);
     ${setUp} say('begun'); for (let i = 0; ; i++) { ${statement}; }`;
   const module = load(probe(body, BOOKS).replace('state: {', "state: { 'probe/book/<id>': { entry: books },"));
   const state = new Overlay(tree);

@@ -64,7 +64,7 @@ export const VALUES: Readonly<Record<string, readonly string[]>> = {
   KEYS: [
     filled('(BigInt(j) << 64n) | 7n', 'n / 4'),
     filled(`${HUGE} - (BigInt(j) << 64n)`, 'n / 64'),
-    'colliding(n / 16)',
+    'colliding(n)',
     filled('j * 1e300', 'n / 4'),
     filled('String(j * 65536)', 'n / 4'),
     filled('`k${seed}${j}`', 'n / 4'),
