@@ -38,7 +38,7 @@ import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { TOTAL_POWER_MAX } from '../../../ledger/types/validator.ts';
 import { parseValues } from './parameter-values.ts';
-import { followChange } from './readiness.ts';
+import { followChange, type Proposed } from './readiness.ts';
 import { ANYWAY_OPTION, reviewChange } from './review.ts';
 
 interface AdministratorOptions extends SendOptions {
@@ -165,14 +165,14 @@ function proposing(change: Change): Operation {
   return change.type === 'replace' ? operationOf(proposeReplacement, change) : operationOf(propose, { change });
 }
 
-/** Earlier rules would open a second proposal, so the command votes for that of another member. */
-async function voteForEqual(context: SigningContext, change: ProposalState['change']): Promise<Operation | null> {
+/** Returns the id of another member's open proposal of the same, and says that it gets the vote. */
+async function findEqual(context: SigningContext, { change, isUnchecked }: Proposed): Promise<Hash | null> {
   const { rpc, home, output, options, chainInfo } = context;
   const open = unwrap(await everyItem(rpc, 'validator_listProposals', {}));
-  const equal = open.find(proposal => isDeepStrictEqual(proposal.change, change));
+  const equal = open.find(each => isDeepStrictEqual(each.change, change) && Boolean(each.isUnchecked) === isUnchecked);
   if (!equal || equal.proposer === (await chainInfo.memberOf(readWallet(home, options.wallet).address))) return null;
   output.note(`${equal.proposer} has proposed the same, so this is a vote for ${equal.id}`);
-  return operationOf(vote, { proposal: equal.id as Hash });
+  return equal.id as Hash;
 }
 
 /** `check` is one more that --anyway skips. */
@@ -190,11 +190,14 @@ export async function sendChange(
     if (isWithoutNode(options))
       return [unchecked ? operationOf(proposeUnchecked, { change: unchecked }) : proposing(change)];
     const { rulesVersion } = unwrap(await context.rpc.call('chain_getStatus', {}));
+    const isUnchecked = unchecked !== null && rulesVersion >= READINESS_DECLARED;
     if (isChecked(context.options)) await check?.(context);
-    await reviewChange(context, { change: listed, isUnchecked: unchecked !== null });
+    await reviewChange(context, { change: listed, isUnchecked });
     if (isChecked(context.options) && 'from' in change && change.from > 0) await checkHeightAhead(context, change.from);
-    if (unchecked && rulesVersion >= READINESS_DECLARED) return [operationOf(proposeUnchecked, { change: unchecked })];
-    return [(rulesVersion < PROPOSALS_JOINED && (await voteForEqual(context, listed))) || proposing(change)];
+    const equal = await findEqual(context, { change: listed, isUnchecked });
+    // Earlier rules would open a second proposal.
+    if (equal !== null && rulesVersion < PROPOSALS_JOINED) return [operationOf(vote, { proposal: equal })];
+    return [isUnchecked ? operationOf(proposeUnchecked, { change: unchecked }) : proposing(change)];
   });
   await followChange(used!, listed);
 }

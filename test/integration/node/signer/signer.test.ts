@@ -5,15 +5,18 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf, sign, verify } from '#crypto';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
+import { declarationBody } from '../../../../ledger/system/validators/declare-ready.ts';
 import { type Bytes, concatBytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import { tagPrefix } from '../../../../ledger/types/domain-tags.ts';
-import { type ChainId, publicKey } from '../../../../ledger/types/ids.ts';
+import type { Result } from '../../../../ledger/types/errors.ts';
+import { type ChainId, type PublicKey, publicKey } from '../../../../ledger/types/ids.ts';
+import type { TransactionBody } from '../../../../ledger/types/transaction.ts';
 import { loadHome } from '../../../../node/home/home.ts';
 import { loadKey } from '../../../../node/home/keys.ts';
 import { bindingPayload } from '../../../../node/network/hello.ts';
 import { openSigner, type Signer, type SignerPorts } from '../../../../node/signer/signer.ts';
-import { doneFrame, refusalFrame } from '../../../../node/signer/wire.ts';
+import { doneFrame, refusalFrame, signedBytesOf } from '../../../../node/signer/wire.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 import { CHAIN, createHome, RawNode, start, vote } from '../../../unit/node/signer/fixtures.ts';
 
@@ -61,6 +64,22 @@ it('a key of the home signs at once', async () => {
   });
   expect(verify(signer.self, payload, signature!)).toBe(true);
   expect(signer.binding?.key).toBe(signer.self);
+});
+
+it("a signer signs its validator's declaration, and refuses another one without giving up the connection", async () => {
+  const home = await createHome();
+  const service = await start(home);
+  const signer = connected(home);
+  await waitUntil(() => signer.fault === null);
+  const declaring = (validator: PublicKey) => declarationBody(CHAIN, 1, { validator, subject: '', height: 1 });
+  const answerTo = (body: TransactionBody) =>
+    new Promise<Result<Bytes, string>>(resolve => signer.signDeclaration(body, resolve));
+  expect(await answerTo(declaring(publicKeyOf(keyIn(home, 'node'))))).toMatchObject({ ok: false });
+  const own = declaring(signer.self);
+  const answer = await answerTo(own);
+  expect(answer.ok && verify(signer.self, signedBytesOf(own), answer.value)).toBe(true);
+  signer.close();
+  await service.stop();
 });
 
 it('a signer signs in order, and again after it was away; what was asked meanwhile is lost', async () => {

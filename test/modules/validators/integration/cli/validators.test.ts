@@ -12,6 +12,7 @@ const proposal = 'ab'.repeat(32);
 
 const away = { code: 'QUORUM_AWAY', message: 'is not connected', hint: 'start it' };
 const polled = validators.map((each, i) => ({ ...each, obstacle: i < 2 ? null : away }));
+let rulesVersion = 8;
 let node: StubServer;
 
 /** Answers of the first validator, which is connected to the second. */
@@ -20,16 +21,17 @@ const answers: Record<string, () => unknown> = {
     chainId: 'test',
     engine: 'pbft',
     finalityDepth: 0,
-    rulesVersion: 8,
+    rulesVersion,
     now: new Date().toISOString(),
     limits: { offlineWindowMs: 86_400_000 },
   }),
+  account_get: () => ({ member: 'org1' }),
   node_getInfo: () => ({ validatorKey: keyOf(1) }),
   node_getPeers: () => ({ items: [{ validatorKey: keyOf(2) }, { validatorKey: null }], next: null }),
   validator_pollReadiness: () => ({ needed: 3, validators: polled }),
   validator_list: () => ({ items: validators.slice(0, 2), next: null }),
   validator_listProposals: () => ({
-    items: [{ id: proposal, change: { type: 'add', ...validators[2] } }],
+    items: [{ id: proposal, proposer: 'org2', change: { type: 'add', ...validators[2] } }],
     next: null,
   }),
 };
@@ -53,7 +55,7 @@ it.each([
   ['voted for', ['vote', proposal]],
 ])('a validator that is not ready is noted when a change is %s, as the ledger waits for it', async (_what, args) => {
   const { code, stderr } = await signed(...args);
-  expect([code, stderr]).toEqual([0, 'note: node3 of org3 is not connected (QUORUM_AWAY): start it\n']);
+  expect([code, stderr.split('\n')[0]]).toEqual([0, 'note: node3 of org3 is not connected (QUORUM_AWAY): start it']);
 });
 
 it('a new key for a validator that is needed is proposed only with --anyway, and then unchecked', async () => {
@@ -101,6 +103,16 @@ it('tx show names the change that a vote is for, unless the node answers with an
   await runCli(['network', 'create', '--out', network, '--validators', '1', '--base-port', '0'], { env });
   const offline = await runCli(['tx', 'show', file, '--genesis', join(network, 'genesis.json')]);
   expect(offline.stdout).toMatch(/change +not known: with --genesis/);
+});
+
+it.each([
+  [7, 'validators.vote'],
+  [8, 'validators.propose'],
+])('under rules %i, the same proposal of another member is named, and joined by %s', async (version, kind) => {
+  rulesVersion = version;
+  const { stderr, json } = await signed(...third, '--anyway');
+  expect(stderr).toContain(`org2 has proposed the same, so this is a vote for ${proposal}`);
+  expect(atob(json<{ tx: string }>().tx)).toContain(kind);
 });
 
 it('a node of an earlier release, which guards no vote, is not used without --anyway', async () => {
