@@ -10,7 +10,7 @@ export const READINESS_MUTANTS: readonly Mutant[] = [
     file: 'ledger/system/validators/readiness.ts',
     find: '[engine, change.engine]',
     replace: '[engine]',
-    killedBy: killedBy('from raft to pbft needs a quorum of both engines'),
+    killedBy: killedBy('needs a quorum of both engines'),
   },
   {
     engine: 'all',

@@ -151,11 +151,15 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
     };
   }
 
-  function append(transaction: IdentifiedTransaction, later = 1_000): Recorded | null {
+  function append(
+    transaction: IdentifiedTransaction,
+    later = 1_000,
+    others: IdentifiedTransaction[] = [],
+  ): Recorded | null {
     const below = chain.final;
     const { id, header, validators: deciders } = below;
     const request = { parent: id, time: header.time + later, proposer: deciders[0]!.key, seal: EMPTY };
-    const { block, receipts, changes } = chain.build(sourceOf([transaction]), request)!;
+    const { block, receipts, changes } = chain.build(sourceOf([transaction, ...others]), request)!;
     if (receipts.length === 0) return null;
     parent = below;
     chain.adopt(block.id, block.header.height);
@@ -205,8 +209,8 @@ export function provingLedger(name: string, rulesVersion = RULES_VERSION_MAX): P
         const newKey = setOf({ [`${name} ${ids.length}`]: 1 })[0]!.key;
         validatorKeys.push(newKey);
         this.record(alice, [op(proposeReplacement, { key: validatorKeys.shift()!, newKey })], 1);
-        const declared = () => declarationsAfter(rules, chain.final)[0];
-        for (let next = declared(); next !== undefined; next = declared()) append(next, 1);
+        const [first, ...others] = declarationsAfter(rules, chain.final);
+        if (first !== undefined) append(first, 1, others);
       }
     },
     prove: path => buildStateProof(evidenceOf(chain.final.header, parent), chain.final.tree, path),

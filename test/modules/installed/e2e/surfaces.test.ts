@@ -145,18 +145,18 @@ it('serves and exports a module that appears, and is upgraded, while the process
   await exportPruned(early, beforeModule);
   await caughtUp();
 
+  const upgrading = (await finalHeight()) + 1;
   await activate(2);
   expect((await send('a', 'contract.open', { buyer: null, ...order('a') })).json).toEqual(first.json);
   expect((await send('ping', 'contract.ping', { id: 'a' })).status).toBe(200);
   expect((await send('a', 'contract.open', order('a', { rank: 1 }))).json.code).toBe('NAME_TAKEN');
   expect((await send('b', 'contract.open', order('b'))).json.pointer).toBe('/operations/0/payload/rank');
-  const upgraded = unwrap(await rpc.call('module_get', { name: 'contract' })).active!.from;
   await send('mark', 'contract.mark', { id: 'a' });
   // The new event changes no row of the past, so no old block is needed.
-  await exportPruned(early, upgraded - 1);
+  await exportPruned(early, upgrading);
 
   await activate(3);
-  await expect(exportPruned(early, upgraded - 1)).rejects.toMatchObject({ code: 'PRUNED' });
+  await expect(exportPruned(early, upgrading)).rejects.toMatchObject({ code: 'PRUNED' });
   await exportPruned(early, beforeModule);
   await send('mark-again', 'contract.mark', { id: 'a' });
   await caughtUp();
