@@ -11,13 +11,14 @@ import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../../client/transactions/transaction.ts';
 import { publicKeyOf } from '../../../../ledger/crypto/native.ts';
-import { proposeReplacement } from '../../../../ledger/system/validators/propose-replacement.ts';
+import { proposeUnchecked } from '../../../../ledger/system/validators/propose-unchecked.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { stateProof } from '../../../../modules/deals/client/terms.ts';
 import { REMOTE_PROOF_BYTES_MAX } from '../../../../modules/deals/rules/remote-ledgers.ts';
 import { createKey, loadKey } from '../../../../node/home/keys.ts';
 import { startNode } from '../../../../node/node.ts';
 import { runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
+import { eventually } from '../../../support/wait-until.ts';
 
 const CHECKPOINT_STEP = 'records how the validators of the other ledger have changed';
 
@@ -66,9 +67,12 @@ async function lengthenProofs(network: UserNetwork): Promise<void> {
     try {
       const key = publicKeyOf(loadKey(keyFile));
       rmSync(keyFile);
-      const operation = operationOf(proposeReplacement, { key, newKey: publicKeyOf(createKey(keyFile)) });
+      const change = { type: 'replace', key, newKey: publicKeyOf(createKey(keyFile)) } as const;
+      const operation = operationOf(proposeUnchecked, { change });
       const signed = signOperations(unwrap(await rpc.call('chain_getStatus', {})), wallet, [operation]);
       expect(unwrap(await submitUntilFinal(rpc, signed))).toMatchObject({ succeeded: true });
+      const awaited = async () => unwrap(await rpc.call('validator_listAwaited', {})).items;
+      await eventually('the key is replaced', async () => (await awaited()).length === 0);
       bytes = unwrap(await stateProof(rpc, 'any')).length;
     } finally {
       await node.stop();

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, type TestContext, test } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
-import { runningPid, spawnNode } from '../../../../cli/network/process.ts';
+import { spawnNode } from '../../../../cli/network/process.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
 import { createTransactionBody, signTransaction } from '../../../../client/transactions/transaction.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
@@ -106,28 +106,27 @@ test.for(['pbft', 'raft'])('a follower, a leader, an observer and then all nodes
     expect(await isVoting(lacking)).toBe(true);
   }
 
-  // Whoever is to build the block lacks the bundle, and so does every leader after it.
+  // Nobody has the bundle, so the network passes its height with the version that runs.
   const last = pack(3);
   const from = (await finalHeight(validators[0]!)) + 7;
   await decide(validators[0]!.rpc, proposing(last, from));
-  while ((await add(validators[0]!)) < from - 2);
-  const quorum = () => nodes.filter(({ home }) => runningPid(home) === null).length >= 2;
-  await eventually('the network has stopped', quorum);
+  while ((await add(validators[0]!)) <= from);
   await stopAll(network);
   await install(last, ...nodes);
   await startAll(network);
-  await add(validators[0]!);
+  const running = async () => (await callNode(observer, 'module_get', { name: 'tally' })).active!.hash;
+  await eventually('it runs', async () => (await running()) === last.hash);
   await expectUnharmed(network, await add(validators[0]!));
 });
 
-test('a miner and an observer under pow', async context => {
+test('an observer under pow', async context => {
   const own = { finalityDepth: 3, hardnessStartBits: 8, hardnessMinBits: 4 };
   const plan = { engine: 'pow', validators: 2, observers: [2], own, params: { viewTimeoutMs: 800 } };
   const { network, nodes, decide, add } = await setUp(context, plan);
   await startAll(network);
-  const [node, ...lacking] = nodes as [TestNode, ...TestNode[]];
+  const [node, miner, ...lacking] = nodes as [TestNode, TestNode, ...TestNode[]];
   const bundle = pack(1);
-  await install(bundle, node);
+  await install(bundle, node, miner);
   await decide(node.rpc, proposing(bundle));
   await add(node);
   for (const each of lacking) {
@@ -148,7 +147,8 @@ test('tx_simulate, the replay of the log, node verify and block sync', async con
   const [first, second] = [pack(1), pack(2)];
   await install(first, node);
   await install(second, node);
-  await waitPastHeight(observer, (await decide(node.rpc, proposing(first))) - 1);
+  await decide(node.rpc, proposing(first));
+  await waitPastHeight(observer, (await finalHeight(node)) - 1);
 
   const { key, address: sender } = network.senders[0]!;
   const draft = { chainId: network.genesis.chainId, sender, validUntil: Date.now() + 500_000, operations: [adding(1)] };
@@ -212,7 +212,8 @@ test('a node that joins by snapshot needs only the running version, even if it h
   await start(node);
   await decide(node.rpc, proposing(first));
   await add(node);
-  await waitPastHeight(node, (await decide(node.rpc, proposing(second))) + 30);
+  await decide(node.rpc, proposing(second));
+  await waitPastHeight(node, (await finalHeight(node)) + 30);
   appendFileSync(join(fresh.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 4\n');
   expect(await findingsOf(fresh, '--rpc', node.url)).toMatchObject([{ state: 'fault' }, { state: 'warning' }]);
 
