@@ -10,7 +10,7 @@ export const READINESS_MUTANTS: readonly Mutant[] = [
     file: 'ledger/system/validators/readiness.ts',
     find: '[engine, change.engine]',
     replace: '[engine]',
-    killedBy: killedBy('needs a quorum of both engines'),
+    killedBy: killedBy('from raft to pbft needs a quorum of both engines'),
   },
   {
     engine: 'all',
@@ -42,6 +42,8 @@ export const READINESS_MUTANTS: readonly Mutant[] = [
     file: 'ledger/system/validators/activation.ts',
     find: '{ ...awaited, since: height }',
     replace: 'awaited',
-    killedBy: killedBy('is upgraded only once the validators have tried all that it has written'),
+    killedBy: killedBy(
+      'is upgraded only once the validators have tried all that it has written, for which proposers hold it back',
+    ),
   },
 ];

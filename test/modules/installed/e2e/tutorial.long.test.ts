@@ -146,7 +146,10 @@ it('the module is upgraded under load, and no operation is refused or lost', asy
     for (const { key, value } of result.items) listed.set(key, value.incoterm);
     cursor = result.next;
   } while (cursor !== null);
-  expect(listed).toEqual(new Map([...heights].map(([id, height]) => [id, height < from ? 'FOB' : 'CIF'])));
+  // Its height is the earliest: the validators may need a few more blocks to declare that they are ready.
+  const upgraded = answer('module show credit').active.from;
+  expect(upgraded).toBeGreaterThanOrEqual(from);
+  expect(listed).toEqual(new Map([...heights].map(([id, height]) => [id, height < upgraded ? 'FOB' : 'CIF'])));
   expect(new Set(listed.values()).size).toBe(2);
 });
 

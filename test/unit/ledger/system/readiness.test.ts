@@ -127,9 +127,9 @@ describe('a change that has passed', () => {
   });
 
   it.each([
-    ['raft', 'pbft'],
-    ['pbft', 'raft'],
-  ] as const)('from %s to %s needs a quorum of both engines', (from, engine) => {
+    ['from raft to pbft', 'raft', 'pbft'],
+    ['from pbft to raft', 'pbft', 'raft'],
+  ] as const)('%s needs a quorum of both engines', (_, from, engine) => {
     const net = network(json => {
       under(from)(json);
       json.validators[0]!.power = 11;
