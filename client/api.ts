@@ -342,7 +342,10 @@ export interface KeyValue {
   readonly createRevision: number;
   /** The revision that last changed the key. */
   readonly revision: number;
-  /** When the key expires; null if it does not. */
+  /**
+   * When the key expires by the rules in force; null if it does not. An idempotency key is still returned
+   * after that.
+   */
   readonly until: string | null;
 }
 

@@ -73,13 +73,16 @@ const keyValueObject = named(
       countNumber,
     ),
     revision: note('The revision that last changed the key.', countNumber),
-    until: note('When the key expires; null if it does not.', nullable(timeText)),
+    until: note(
+      'When the key expires by the rules in force; null if it does not. An idempotency key is still returned after that.',
+      nullable(timeText),
+    ),
   }),
 );
 
-function presentKeyValue(key: string, entry: KeyValue): ValueOf<typeof keyValueObject> {
+function presentKeyValue(key: string, entry: KeyValue, rulesVersion: number): ValueOf<typeof keyValueObject> {
   const { value, member, created, changed } = entry;
-  const until = expiryOf(key, entry);
+  const until = expiryOf(key, entry, rulesVersion);
   return {
     key,
     value: toBase64(value),
@@ -177,7 +180,7 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
         });
         if (!read.ok) return read;
         const { found, height } = read.value;
-        if (found !== null) return ok({ ...presentKeyValue(key, found), height });
+        if (found !== null) return ok({ ...presentKeyValue(key, found, chain.status().rulesVersion), height });
         const expired = wanted === undefined ? await expiredValueOf(key, context) : ok(null);
         if (!expired.ok) return expired;
         const data = { height, ...(expired.value !== null && { expiredValue: expired.value }) };
@@ -217,6 +220,7 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
           const entries = await listPage(state, PREFIX + prefix, page, minHeight);
           const newest = state.newest();
           const now = presentTime(consistency);
+          const { rulesVersion } = chain.status();
           // Only the listed values go with the listed keys. Those of a later block would show half of a transaction.
           const present = ([path, bytes]: StateEntry) => {
             const key = path.slice(PREFIX.length);
@@ -224,7 +228,9 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
             // But a lease that was renewed in time must never appear to have expired.
             const found =
               isLive(key, listed, calledAt) && !isLive(key, listed, now) ? keyValues.get(newest, key) : listed;
-            return found !== null && isLive(key, found, now) !== expired ? presentKeyValue(key, found) : null;
+            return found !== null && isLive(key, found, now) !== expired
+              ? presentKeyValue(key, found, rulesVersion)
+              : null;
           };
           return ok(await presentPage(entries, PREFIX + prefix, page, context, present));
         });
