@@ -92,17 +92,18 @@ async function eventsOf(call: RpcCall, known: KnownTransaction): Promise<NonNull
 }
 
 /** The bundles that a transaction has proposed or voted for, while they are not decided or wait for their height. */
-async function awaitedBundles(call: RpcCall, { transaction, receipt }: KnownTransaction): Promise<string[]> {
+async function awaitedBundles(call: RpcCall, { receipt }: KnownTransaction): Promise<string[]> {
   const votes = receipt?.events.filter(({ kind }) => kind.startsWith('validators.')) ?? [];
   if (votes.length === 0) return [];
   const open = (await fetchProposed(call)).filter(({ proposal }) =>
     votes.some(vote => vote.attributes.proposal === proposal),
   );
   const hashes = new Set(open.map(({ hash }) => hash));
-  for (const { payload } of transaction.operations
-    .filter(({ kind }) => kind === 'validators.proposeModule')
-    .slice(0, POLLS_MAX)) {
-    const { name, hash } = payload as { readonly name: string; readonly hash: string };
+  const versions = new Set(
+    votes.flatMap(({ attributes }) => (attributes.change === 'module' ? attributes.concerns! : [])),
+  );
+  for (const version of [...versions].slice(0, POLLS_MAX)) {
+    const [name, hash] = version.split(' ') as [string, string];
     const known = await call('module_get', { name });
     if (known.ok && known.value.scheduled?.hash === hash) hashes.add(hash);
   }
