@@ -26,8 +26,8 @@ export interface DeclarerPorts {
   /** The time that a block would get now. */
   now(): Millis;
   isWaiting(id: TransactionId): boolean;
-  /** Calls back if the transaction is admitted. */
-  submit(transaction: IdentifiedTransaction, admitted: () => void): void;
+  /** Returns whether the transaction is admitted. */
+  submit(transaction: IdentifiedTransaction): boolean;
 }
 
 interface Attempt {
@@ -67,9 +67,7 @@ export function createDeclarer(ports: DeclarerPorts): () => void {
       if (!signature.ok)
         return report(awaited, { code: 'RELEASE_TOO_OLD', message: `has a signer that refuses: ${signature.error}` });
       const transaction = identify({ body, signatures: [{ key: self, signature: signature.value }] });
-      ports.submit(transaction, () => {
-        attempt.id = transaction.id;
-      });
+      if (ports.submit(transaction)) attempt.id = transaction.id;
     });
   }
 

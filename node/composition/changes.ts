@@ -1,6 +1,5 @@
 /** Puts together what a node does about the changes that validators have to be ready for. */
 
-import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { createDeclarer } from '../changes/declarer.ts';
 import { Obstacles } from '../changes/obstacles.ts';
 import { createPolling, type Polling } from '../changes/poll.ts';
@@ -15,8 +14,6 @@ import type { Ledger } from './ledger.ts';
 const SERVICE = 'validators';
 /** No block tells a node that its operator has installed a bundle. */
 const LOOK_AGAIN_MS = 1_000;
-/** So that the declarations have a share of the intake that no client can use up. */
-const DECLARER = Symbol('declarations');
 
 /** Starts that as a service, and returns the ports of the API with votes guarded. */
 export function startChanges(context: Context, ledger: Ledger, consensus: Consensus, ports: MethodPorts): MethodPorts {
@@ -49,12 +46,7 @@ export function startChanges(context: Context, ledger: Ledger, consensus: Consen
       log,
       now,
       isWaiting: pool.has,
-      submit(transaction, admitted) {
-        if (isStopped) return;
-        intake.submit([encodeTransaction(transaction)], DECLARER).then(([admission]) => {
-          if (admission!.type === 'admitted') admitted();
-        }, failed);
-      },
+      submit: transaction => !isStopped && intake.submitOwn(transaction),
     });
 
   function look(): void {

@@ -132,6 +132,18 @@ export class Intake {
     return admission!;
   }
 
+  /**
+   * Adds what this node's validator has signed, and returns whether it is in the pool. It does not wait for a share of
+   * the capacity: a flood would keep the validators from removing whoever sends it.
+   */
+  submitOwn(transaction: IdentifiedTransaction): boolean {
+    const { pool, now, admissionContext, broadcast, arrived } = this.#ports;
+    if (!pool.admit(now(), admissionContext(), transaction).ok) return false;
+    broadcast(encodeTransaction(transaction));
+    arrived([transaction]);
+    return true;
+  }
+
   /** Checks the form and the signatures of a transaction without admitting it. */
   async check(bytes: Bytes, caller: CallerId = null): Promise<Result<IdentifiedTransaction, Fault>> {
     const { rules, verifier } = this.#ports;

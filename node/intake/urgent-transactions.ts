@@ -10,13 +10,14 @@ import { updateMember } from '../../ledger/system/members/update-member.ts';
 import { propose } from '../../ledger/system/validators/propose.ts';
 import { proposeParameters } from '../../ledger/system/validators/propose-parameters.ts';
 import { proposeReplacement } from '../../ledger/system/validators/propose-replacement.ts';
+import { proposeUnchecked } from '../../ledger/system/validators/propose-unchecked.ts';
 import { vote } from '../../ledger/system/validators/vote.ts';
 import type { TransactionBody } from '../../ledger/types/transaction.ts';
 
 const URGENT_KINDS: Partial<Record<Role, readonly string[]>> = {
   administer: [updateAccount.kind, removeNode.kind, updateMember.kind],
   manage: [updateAccount.kind, removeNode.kind],
-  validate: [propose.kind, proposeParameters.kind, proposeReplacement.kind, vote.kind],
+  validate: [propose.kind, proposeParameters.kind, proposeReplacement.kind, proposeUnchecked.kind, vote.kind],
 };
 
 /** Whether a transaction is a single operation that can take rights away, by a sender with the role for it. */
