@@ -18,8 +18,8 @@ export const hasGeth = () => spawnSync('geth', ['version']).status === 0;
 
 function findGeth(directory: string) {
   if (hasGeth()) return 'geth';
-  execFileSync('go', ['install', PACKAGE], { env: { ...process.env, GOBIN: directory } });
-  return join(directory, 'geth');
+  execFileSync('go', ['install', PACKAGE], { env: { ...process.env, GOBIN: join(directory, 'bin') } });
+  return join(directory, 'bin', 'geth');
 }
 
 export const quantity = (value: bigint | number) => `0x${BigInt(value).toString(16)}`;
