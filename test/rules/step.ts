@@ -93,7 +93,8 @@ export function startLedger({ genesis: encoded, rulesVersion }: RecordedGenesis)
   const genesis = decodeTrusted(genesisCodec, fromHex(encoded)!);
   const state = genesisStates.get(encoded) ?? genesisBlock(genesis).state;
   genesisStates.set(encoded, state);
-  return { rules: rulesOf(genesis, MODULES), state: { ...state, rulesVersion } };
+  // Recordings have no bundles. They keep the votes on modules, but no block that runs an operation of one.
+  return { rules: { ...rulesOf(genesis, MODULES), host: () => ({}) }, state: { ...state, rulesVersion } };
 }
 
 export const transactionOf = (hex: string) => identify(decodeTrusted(transaction, fromHex(hex)!));

@@ -37,7 +37,7 @@ function network({ rules, start } = createTestLedger(undefined, MODULES_INSTALLE
 /** A ledger whose node has every bundle. */
 function installed() {
   const ledger = createTestLedger(undefined, MODULES_INSTALLED);
-  return { ...ledger, rules: { ...ledger.rules, host: () => ({}) } };
+  return { ...ledger, rules: Object.assign(ledger.rules, { host: () => ({}) }) };
 }
 
 it('a module runs from the block after the vote, which a node without its bundle does not execute', () => {

@@ -67,7 +67,8 @@ function network(change?: (json: GenesisJson) => void) {
     state.set('counter/total', Uint8Array.of(0, 3, height));
     return done;
   }
-  const rules = { ...ledger.rules, host: () => ({ apply }) };
+  // The blocks of a copy would not be recorded.
+  const rules = Object.assign(ledger.rules, { host: () => ({ apply }) });
   const sent = (sender: TestAccount, operation: Operation) =>
     transaction(sender, [operation], { validUntil: net.state.header.time + 600_000 });
   const net = {
