@@ -144,7 +144,7 @@ test('no address causes an internal error', async () => {
       expect(response.status, `${to} ${query}`).toBeLessThan(500);
       await response.arrayBuffer();
     }),
-    { numRuns: 200 },
+    { numRuns: 200, seed: 1, examples: [[['/bundle/:hash', PAYMENT, []]]] },
   );
 });
 

@@ -3,6 +3,7 @@ import { expect, onTestFinished } from 'vitest';
 import type { MethodName } from '../../../../client/api.ts';
 import { isResultOf } from '../../../../client/rpc/result-check.ts';
 import { MODULE_APIS } from '../../../../modules/api.ts';
+import { startInstallations } from '../../../../modules/installed/api/installations.ts';
 import { NO_GUARD } from '../../../../node/rpc/auth/guard.ts';
 import { type Server, type ServerOptions, startServer } from '../../../../node/rpc/http/server.ts';
 import type { Method } from '../../../../node/rpc/method.ts';
@@ -19,6 +20,9 @@ export interface RpcError {
 export type Json = any;
 
 /** Error codes that every method can return. */
+/** This home has no bundles. */
+const SERVICES = new Map([['installed', startInstallations({ home: import.meta.dirname })]]);
+
 const COMMON_CODES = ['METHOD_NOT_FOUND', 'INVALID_PARAMS', 'RATE_LIMITED', 'RESPONSE_TOO_LARGE', 'INTERNAL_ERROR'];
 
 /**
@@ -31,7 +35,7 @@ export async function rpcServer(
   guard = NO_GUARD,
 ) {
   const ledger = memoryLedger();
-  const list = methods(ledger, MODULE_APIS);
+  const list = methods({ ...ledger, services: SERVICES }, MODULE_APIS);
   const byName = new Map(list.map(each => [each.name, each]));
   const failures: unknown[] = [];
   const called: [string, string | null][] = [];
