@@ -69,6 +69,8 @@ export const binaryPayload: Codec<JsonRecord> = payloadOf(jsonValue);
 export const binaryStoredValue: Codec<StoredValue> = storedOf(jsonValue);
 
 export interface InstalledModule {
+  /** Under an earlier version of the rules, a field that it names would be `undefined`. */
+  readonly rulesVersionMin: number;
   apply(context: Context, kind: string, payload: JsonRecord): Outcome;
 }
 

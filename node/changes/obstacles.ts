@@ -14,6 +14,7 @@ import { type TrialPorts, UpgradeTrial } from './upgrade-trials.ts';
 /** What the operator of a validator does about each. */
 export const OBSTACLE_HINTS = {
   UPGRADE_UNSAFE: 'change the module, and propose it again; "Upgrades" in modules/installed/README.md has an example',
+  RULES_TOO_OLD: 'the validators vote for the newer rules first, with quorate validators propose rules',
   MODULE_NOT_INSTALLED: 'its operator reads the bundle, and runs quorate module install FILE --home NODE',
   RELEASE_TOO_OLD: 'its operator installs a newer release, for the node and for its signer',
   STANDBY_PAIR: 'its operator stops the standby, removes validator.standby from the primary, and restarts that',
@@ -61,6 +62,8 @@ export class Obstacles {
       each => !this.#has(each),
     );
     if (missing) return blocked('MODULE_NOT_INSTALLED', `has not installed the bundle of ${missing.name}`);
+    const needed = change.type === 'module' ? rules.host(change).rulesVersionMin : version;
+    if (needed > version) return blocked('RULES_TOO_OLD', `has found that it needs version ${needed} of the rules`);
     const trial = change.type === 'module' ? this.#trialOf(change, isUnchecked) : null;
     if (trial?.problem) return blocked('UPGRADE_UNSAFE', `has found that ${trial.problem}`);
     if (!this.#canVote()) return blocked('QUORUM_AWAY', 'cannot vote at present');

@@ -1,25 +1,14 @@
 import type { Command } from 'commander';
 import { paragraph } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
-import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
 import { asProposal, fromHeightOption, type ScheduledOptions, sendChange } from '../../validators/cli/propose.ts';
 import { checkUpgrade } from '../client/upgrade.ts';
 import type { LoadedModule } from '../realm/load.ts';
 import type { Declarations, Example } from '../rules/declarations.ts';
 
-async function checkRules(rpc: Rpc, { rulesVersionMin }: LoadedModule): Promise<void> {
-  const { rulesVersion } = unwrap(await rpc.call('chain_getStatus', {}));
-  if (rulesVersion >= rulesVersionMin) return;
-  throw new FaultError({
-    code: 'RULES_TOO_OLD',
-    message: `the module needs version ${rulesVersionMin} of the rules, and the network follows version ${rulesVersion}`,
-    hint: `validators vote for that first: quorate validators propose rules ${rulesVersion + 1}`,
-  });
-}
-
 /** A scheduled version counts too, as it can come into force before this one is decided. */
 async function checkFollows(rpc: Rpc, module: LoadedModule): Promise<void> {
-  await checkRules(rpc, module);
   const { hash, declarations } = module;
   const known = await rpc.call('module_get', { name: declarations.name });
   if (!known.ok && known.error.code === 'NOT_FOUND') return;

@@ -40,8 +40,6 @@ export interface LoadedModule extends InstalledModule {
   readonly hash: Hash;
   readonly bundle: string;
   readonly declarations: Declarations;
-  /** Under an earlier version, a field that it names would be `undefined`. */
-  readonly rulesVersionMin: number;
   /** `name` must be one of its queries. */
   query(
     view: Omit<View, 'state'> & { readonly state: StateReader },

@@ -34,10 +34,10 @@ test('operators learn of a check that never fires, and it does after the vote', 
   expect(await findingsOf(node)).toMatchObject([{ state: 'warning', message: expect.stringContaining(problem) }]);
   expect(await send()).toMatchObject({ ok: true });
 
-  const proposing = ['validators', 'propose', 'module', saved('say(context.operationIndex);').file, '--wallet', 'org0'];
-  expect((await runCommand([...proposing, '--home', network.directory, '--rpc', node.url])).stderr).toContain(
-    'RULES_TOO_OLD',
-  );
+  const later = saved('say(context.operationIndex);');
+  await runCommand(['module', 'install', later.file, '--home', node.home]);
+  const proposing = operationOf(proposeModule, { name: 'probe', hash: later.hash, from: 0 });
+  await expect(voters.decide(node.rpc, proposing)).rejects.toMatchObject({ code: 'RULES_TOO_OLD' });
 
   await voters.decide(node.rpc, operationOf(propose, { change: { type: 'rules', version: 8 } }));
   expect(await send()).toMatchObject({ ok: false, error: { code: 'NO' } });
