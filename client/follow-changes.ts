@@ -9,8 +9,8 @@ export interface Watching {
 }
 
 /**
- * Passes what `read` returns to `apply` whenever its JSON has changed, beginning with that of `loaded`. It polls: events
- * of the file system miss links that are swapped, which is how containers get new secrets.
+ * Passes what `read` returns to `apply` whenever its JSON has changed, beginning with that of `loaded`. It polls:
+ * events of the file system miss links that are swapped, which is how containers get new secrets.
  */
 export function followChanges<T>(
   loaded: T,
@@ -28,7 +28,8 @@ export function followChanges<T>(
       const value = await read();
       const json = JSON.stringify(value);
       if (json !== applied) apply(value);
-      [applied, reported] = [json, null];
+      applied = json;
+      reported = null;
     } catch (error) {
       if (String(error) !== reported) onFault(error);
       reported = String(error);
@@ -36,4 +37,11 @@ export function followChanges<T>(
     setTimeout(poll, intervalMs).unref();
   }
   setTimeout(poll, intervalMs).unref();
+}
+
+/** Passes what `read` returns to `apply`, now and whenever it has changed. Rejects if that fails the first time. */
+export async function watch<T>(read: () => Promise<T>, apply: (value: T) => void, watching: Watching): Promise<void> {
+  const loaded = await read();
+  apply(loaded);
+  followChanges(loaded, read, apply, watching);
 }

@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { Watching } from '../../client/follow-changes.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import { endpointText } from '../../node/home/config.ts';
 import { certificateErrorOf, certificateFault, openTls, type Tls } from '../../node/rpc/auth/tls.ts';
-import type { Watching } from '../../node/rpc/auth/watch.ts';
 import { faultOf, usageError } from '../fault.ts';
 import { checkHost } from '../gateway/access.ts';
 import type { ListenOptions } from './listen-options.ts';

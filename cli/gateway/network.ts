@@ -46,8 +46,8 @@ export function pinExport<T extends Nodes>(nodes: T, { genesis }: GenesisOptions
 
 /**
  * For what signs with a wallet. Its network is that of earlier runs, else that of `--genesis`, else `storedId`, which
- * the state of an earlier release names, else that of the home's genesis.json, else that of the first node that answers.
- * Throws OTHER_NETWORK, or GENESIS_NEEDED if only a node tells the network and the home cannot remember it.
+ * the state of an earlier release names, else that of the home's genesis.json, else that of the first node that
+ * answers. Throws OTHER_NETWORK, or GENESIS_NEEDED if only a node tells the network and the home cannot remember it.
  */
 export async function pinWallet<T extends Nodes & { readonly home: string }>(
   context: T,

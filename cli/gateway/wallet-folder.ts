@@ -2,20 +2,11 @@
  * The folder in which the gateways of a wallet keep their state, and the network that this state is of. The genesis id
  * is the name of an empty file: that fits on a full disk, and cannot be written in part.
  */
-import {
-  accessSync,
-  closeSync,
-  constants,
-  existsSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import { isHash } from '../../ledger/types/ids.ts';
+import { syncDirectoryNow } from '../../node/home/directory.ts';
 import { quoted } from '../output/shell.ts';
 
 export const GATEWAYS_FOLDER = 'gateway';
@@ -26,17 +17,6 @@ export const hasOnlyNetworks = (home: string): boolean =>
   readdirSync(join(home, GATEWAYS_FOLDER), { recursive: true, withFileTypes: true }).every(
     entry => entry.isDirectory() || entry.name.startsWith(GENESIS_PREFIX),
   );
-
-/** It blocks, because the request that has waited for the network is sent right afterwards. */
-function syncFolder(path: string): void {
-  // Windows only syncs what is open for writing.
-  const descriptor = openSync(path, process.platform === 'win32' ? 'r+' : 'r');
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
-}
 
 export class WalletFolder {
   readonly path: string;
@@ -81,7 +61,8 @@ export class WalletFolder {
   #write(genesisId: string): void {
     mkdirSync(this.path, { recursive: true, mode: 0o700 });
     writeFileSync(join(this.path, GENESIS_PREFIX + genesisId), '', { flush: true });
-    for (const folder of [this.path, dirname(this.path), dirname(dirname(this.path))]) syncFolder(folder);
+    // This blocks, because the request that has waited for the network is sent right afterwards.
+    for (const folder of [this.path, dirname(this.path), dirname(dirname(this.path))]) syncDirectoryNow(folder);
   }
 
   moveHint(): string {

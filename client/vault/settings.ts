@@ -87,7 +87,9 @@ function readTls(environment: Environment): VaultTls {
   return { ...(ca && { ca }), ...(cert && key && { cert, key }) };
 }
 
-/** Throws VAULT_SETTINGS unless the files are complete and belong together, as they do not in the middle of a renewal. */
+/**
+ * Throws VAULT_SETTINGS unless the files are complete and belong together, as they do not in the middle of a renewal.
+ */
 export function checkTls(files: VaultTls): void {
   try {
     if (files.ca !== undefined) new X509Certificate(files.ca);

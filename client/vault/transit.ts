@@ -14,7 +14,7 @@ import {
   vaultKeyText,
 } from '../wallet/vault-reference.ts';
 import type { Reply } from './http.ts';
-import { isVersionRefused, LAG_MS, type Vault } from './vault.ts';
+import { isMissing, isVersionRefused, LAG_MS, type Vault } from './vault.ts';
 
 type Description = Readonly<Record<string, unknown>>;
 
@@ -33,10 +33,7 @@ export class VaultKey implements ExternalKey {
   async sign(message: Bytes, waiting?: Waiting): Promise<Bytes> {
     const { path, version } = this.reference;
     const body = { input: toBase64(message), key_version: version };
-    const reply = await this.vault.request({ path: endpoint(path, 'sign'), body }, waiting, {
-      ms: LAG_MS,
-      isShownBy: isMissing,
-    });
+    const reply = await this.vault.request({ path: endpoint(path, 'sign'), body }, waiting, LAG_MS);
     if (isVersionRefused(reply)) throw versionUnusable(this.reference);
     if (isMissing(reply)) throw keyMissing(path);
     const text = dataOf(reply).signature;
@@ -122,11 +119,10 @@ async function describe(
   waiting: Waiting | undefined,
   lagMs: number,
 ): Promise<Description | null> {
-  const reply = await vault.request({ path: endpoint(path, 'keys') }, waiting, { ms: lagMs, isShownBy: isMissing });
+  const reply = await vault.request({ path: endpoint(path, 'keys') }, waiting, lagMs);
   return isMissing(reply) ? null : dataOf(reply);
 }
 
-const isMissing = ({ status, reason }: Reply): boolean => status === 404 || reason.includes('key not found');
 const isExportable = (key: Description): boolean => key.exportable === true || key.allow_plaintext_backup === true;
 
 function dataOf({ status, json, reason }: Reply): Description {

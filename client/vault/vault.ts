@@ -23,11 +23,7 @@ export interface VaultOptions {
   readonly onWarning?: (fault: Fault) => void;
 }
 
-/** Replies that may come from a standby that is behind, and for how long to ask again. */
-interface Lag {
-  readonly ms: number;
-  isShownBy(reply: Reply): boolean;
-}
+export const isMissing = ({ status, reason }: Reply): boolean => status === 404 || reason.includes('key not found');
 
 export class Vault {
   readonly #options: VaultOptions;
@@ -56,12 +52,13 @@ export class Vault {
 
   /**
    * Returns the reply to a request that may be repeated. While the vault {@link mayRecover}, it waits, for a minute by
-   * default. Then, and for a fault that concerns any request, it rejects with a {@link FaultError}.
+   * default. Then, and for a fault that concerns any request, it rejects with a {@link FaultError}. It asks again for
+   * `missingMs` while the key is missing.
    */
   async request(
     call: Omit<Call, 'signal'>,
     { timeoutMs = TIMEOUT_MS, signal }: Waiting = {},
-    lag?: Lag,
+    missingMs: number = 0,
   ): Promise<Reply> {
     const began = performance.now();
     const leftOf = (ms: number): number => began + Math.min(ms, timeoutMs) - performance.now();
@@ -69,7 +66,7 @@ export class Vault {
       let leftMs: number;
       try {
         const reply = await this.#attempt({ ...call, signal });
-        leftMs = lag?.isShownBy(reply) ? leftOf(lag.ms) : 0;
+        leftMs = isMissing(reply) ? leftOf(missingMs) : 0;
         if (leftMs <= 0) return reply;
       } catch (error) {
         if (signal?.aborted || !(error instanceof FaultError)) throw error;

@@ -1,12 +1,12 @@
 /** Reads the options that say where the brokers are, and how to be admitted by them. */
 import type { ConnectionOptions } from 'node:tls';
 import { usageError } from '../../cli/fault.ts';
+import type { Watching } from '../../client/follow-changes.ts';
 import { isLoopbackName } from '../../client/rpc/node-url.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type Endpoint, endpointText, parseEndpoint } from '../../node/home/config.ts';
 import { readNamedFile } from '../../node/rpc/auth/files.ts';
 import { watchTlsFiles } from '../../node/rpc/auth/tls.ts';
-import type { Watching } from '../../node/rpc/auth/watch.ts';
 
 export interface AccessOptions {
   readonly brokers: string;
@@ -37,9 +37,8 @@ interface Login {
 
 const PASSWORD_VARIABLE = 'QUORATE_KAFKA_PASSWORD';
 const TLS_OPTIONS = { ca: '--broker-ca', cert: '--broker-client-cert', key: '--broker-client-key' };
-const ONCE: Watching = { signal: AbortSignal.abort(), onFault() {} };
 
-export async function readAccess(options: AccessOptions, watching: Watching = ONCE): Promise<Access> {
+export async function readAccess(options: AccessOptions, watching: Watching): Promise<Access> {
   const brokers = options.brokers.split(',').map(each => parseEndpoint(each.trim()));
   // The text is not shown, as it may be a URL with a password.
   if (!brokers.every(each => each !== null))

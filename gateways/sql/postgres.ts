@@ -78,21 +78,17 @@ export function postgresAt(url: string, schema: string): Target {
   };
   // The next query fails, too.
   const ignore = (): void => {};
-  const { name } = createPool(url, config, ignore);
+  const pool = createPool(url, config, ignore);
+  const { name } = pool;
 
   async function connect(): Promise<Database> {
     const fail = (error: Error): never => {
       throw faultOf(name, error);
     };
-    // A new one reads the certificates again, which may have been renewed.
-    const pool = createPool(url, config, ignore);
-    const client = await pool.connect().catch(error => pool.end().then(() => fail(error)));
+    const client = await pool.connect().catch(fail);
     client.on('error', ignore);
     const query: Query = (sql, values) => client.query(sql, values).then(({ rows }) => rows, fail);
-    const db = databaseOf(schema, query, () => {
-      client.release(true);
-      return pool.end();
-    });
+    const db = databaseOf(schema, query, async () => client.release(true));
     try {
       const { rows } = await client.query('SHOW server_encoding').catch(fail);
       const encoding = rows[0].server_encoding;

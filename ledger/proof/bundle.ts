@@ -20,8 +20,7 @@ import { type ValidatorSet, validatorSet } from '../types/validator.ts';
 const TAG = 'quorate/proof/1' satisfies Tag;
 const WORK_TAG = 'quorate/work-proof/1' satisfies Tag;
 
-/** Verifiers refuse larger bundles. */
-/** It must hold the largest receipt of any version of the rules. */
+/** Verifiers refuse larger bundles. It holds the largest receipt of any version of the rules. */
 export const PROOF_BYTES_MAX = 64 * 1024 * 1024;
 export const SET_CHANGES_MAX = 1_000;
 /**

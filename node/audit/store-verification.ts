@@ -27,7 +27,8 @@ const THREADS_MAX = 2;
 
 /**
  * Verifies the store of a stopped node: hash links, roots, signatures, certificates or work, and what the database has
- * derived from the blocks. It needs no key, and leaves the record of votes alone. Rejects with the faults of opening the store, NO_DATA, PRUNED or UNKNOWN_SUCCESSION.
+ * derived from the blocks. It needs no key, and leaves the record of votes alone. Rejects with the faults of opening
+ * the store, NO_DATA, PRUNED or UNKNOWN_SUCCESSION.
  */
 export async function verifyStore(
   home: string,

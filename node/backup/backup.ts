@@ -39,8 +39,8 @@ interface Written extends Description {
 }
 
 /**
- * Throws NO_DATA, BACKUP_EXISTS, BACKUP_FAILED, and the faults of the settings and of the store. With BACKUP_INCOMPLETE,
- * the backup is kept under another name: it may be the only one of this data.
+ * Throws NO_DATA, BACKUP_EXISTS, BACKUP_FAILED, and the faults of the settings and of the store. With
+ * BACKUP_INCOMPLETE, the backup is kept under another name: it may be the only one of this data.
  */
 export async function writeBackup(
   home: string,

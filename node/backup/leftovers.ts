@@ -23,7 +23,10 @@ async function removePrivateLeftovers(dataDirectory: string): Promise<void> {
       if (isServiceDirectory(name)) await remove(dataDirectory, copy, name);
 }
 
-/** The links of a backup would keep old files on the disk for ever. The directory must have a ledger, so no restore runs. */
+/**
+ * The links of a backup would keep old files on the disk for ever. The directory must have a ledger, so no restore
+ * runs.
+ */
 export async function removeLeftovers(dataDirectory: string): Promise<void> {
   await removePrivateLeftovers(dataDirectory);
   for (const copy of (await readdir(dataDirectory)).filter(pidOf))
@@ -31,8 +34,8 @@ export async function removeLeftovers(dataDirectory: string): Promise<void> {
 }
 
 /**
- * Returns once the home has no copy of the database `service` that its own key opens. Throws COPY_IN_HOME for one that a
- * restore has left encrypted: it may have what the database lacks, so only the operator can give it up.
+ * Returns once the home has no copy of the database `service` that its own key opens. Throws COPY_IN_HOME for one that
+ * a restore has left encrypted: it may have what the database lacks, so only the operator can give it up.
  */
 export async function removeCopies(dataDirectory: string, service: string, nodeKey: PublicKey): Promise<void> {
   await removePrivateLeftovers(dataDirectory);

@@ -1,6 +1,6 @@
 /**
- * Copies the ledger of a node that may be running, without its help. The copy is what the node would find if it had been
- * killed at one moment, so the ordinary recovery opens it.
+ * Copies the ledger of a node that may be running, without its help. The copy is what the node would find if it had
+ * been killed at one moment, so the ordinary recovery opens it.
  *
  * Every file of the database and of the log only grows, or is deleted. So a hard link keeps its content, and its length
  * says how much of it existed at a moment. LevelDB appends to its manifest before it deletes a file: if the manifest has
@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { levelFiles, sharedTables } from '../storage/temporary-copy.ts';
 
 /** Each attempt only links what is new, so the later ones take a few milliseconds. */
-export const ATTEMPTS_MAX = 200;
+const ATTEMPTS_MAX = 200;
 
 export const isGone = (error: NodeJS.ErrnoException): null | Promise<never> =>
   error.code === 'ENOENT' ? null : Promise.reject(error);
@@ -44,37 +44,40 @@ export async function copyLive(from: string, to: string): Promise<ReadonlyMap<st
     return lengths;
   }
 
-  /** Returns the lengths of the database's files that are not shared; null if it has changed meanwhile. */
-  async function linkDatabase(): Promise<Map<string, number> | null> {
-    const level = 'level';
-    const before = await manifestOf(join(from, level));
+  /** Returns the names of the database's files, and the lengths of those that are not shared. */
+  async function linkDatabase(): Promise<{ names: string[]; lengths: Map<string, number> }> {
     await linkDependents();
-    const names = (await levelFiles(join(from, level))).filter(name => name !== 'blobs').sort();
-    await linkAll(level, names);
+    const names = (await levelFiles(join(from, 'level'))).filter(name => name !== 'blobs').sort();
+    await linkAll('level', names);
     const shared = sharedTables(names);
-    const own = names.filter(name => !shared.has(name)).map(name => `${level}/${name}`);
-    const lengths = await lengthsOf(own.filter(path => linked.has(path)));
-    if (before === null || before !== (await manifestOf(join(from, level)))) return null;
-    for (const name of await levelFiles(join(to, level)))
-      if (name !== 'blobs' && !names.includes(name)) await rm(join(to, level, name));
-    return lengths;
+    const own = names.filter(name => !shared.has(name)).map(name => `level/${name}`);
+    return { names, lengths: await lengthsOf(own.filter(path => linked.has(path))) };
   }
 
-  let database: Map<string, number> | null = null;
-  for (let attempt = 0; database === null; attempt++) {
-    if (attempt === ATTEMPTS_MAX) return null;
-    database = await linkDatabase();
-  }
+  const database = await whileStill(join(from, 'level'), linkDatabase);
+  if (database === null) return null;
+  for (const name of await levelFiles(join(to, 'level')))
+    if (name !== 'blobs' && !database.names.includes(name)) await rm(join(to, 'level', name));
   await linkDependents();
   const below = (directory: string): string[] => [...linked].filter(path => path.startsWith(`${directory}/`));
   const blobs = await lengthsOf(below('level/blobs'));
   const log = await lengthsOf(below('log'));
-  for (const [path, length] of [...database, ...log]) await separate(join(to, path), length);
+  for (const [path, length] of [...database.lengths, ...log]) await separate(join(to, path), length);
   return blobs;
 }
 
+/** Repeats `take` until the database has not changed meanwhile. Returns null if it never stands still. */
+export async function whileStill<T>(database: string, take: () => Promise<T>): Promise<T | null> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const before = await manifestOf(database);
+    const taken = await take();
+    if (before !== null && before === (await manifestOf(database))) return taken;
+  }
+  return null;
+}
+
 /** The name and the length of the manifest; null while it is being replaced. */
-export async function manifestOf(database: string): Promise<string | null> {
+async function manifestOf(database: string): Promise<string | null> {
   const name = (await readFile(join(database, 'CURRENT'), 'utf8')).trim();
   const found = await stat(join(database, name)).catch(isGone);
   return found && `${name} ${found.size}`;

@@ -9,16 +9,10 @@ import { isServiceDirectory } from '../home/directory.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { type Entry, READ_BYTES } from './archive.ts';
-import { ATTEMPTS_MAX, isGone, manifestOf } from './live-copy.ts';
+import { isGone, whileStill } from './live-copy.ts';
 
-/** Returns null if the database has changed meanwhile. `files` keeps what an earlier attempt has opened. */
-async function tryDatabase(
-  dataDirectory: string,
-  service: string,
-  files: Map<string, FileHandle>,
-): Promise<Entry[] | null> {
-  const directory = join(dataDirectory, service);
-  const before = await manifestOf(directory);
+/** `files` keeps what an earlier attempt has opened. */
+async function openDatabase(directory: string, service: string, files: Map<string, FileHandle>): Promise<Entry[]> {
   const entries: Entry[] = [];
   for (const name of await levelFiles(directory)) {
     const path = `${service}/${name}`;
@@ -33,7 +27,7 @@ async function tryDatabase(
     if (stats.isFile())
       entries.push({ name: path, size, read: () => (size === 0 ? [] : file.createReadStream(range)) });
   }
-  return before !== null && before === (await manifestOf(directory)) ? entries : null;
+  return entries;
 }
 
 /**
@@ -45,11 +39,10 @@ export async function openServiceFiles(dataDirectory: string, closing: AsyncDisp
   closing.defer(async () => void (await Promise.all(files.values().map(file => file.close()))));
   const all: Entry[] = [];
   for (const service of (await readdir(dataDirectory)).filter(isServiceDirectory)) {
-    let entries: Entry[] | null = hasDatabase(join(dataDirectory, service)) ? null : [];
-    for (let attempt = 0; entries === null; attempt++) {
-      if (attempt === ATTEMPTS_MAX) return null;
-      entries = await tryDatabase(dataDirectory, service, files);
-    }
+    const directory = join(dataDirectory, service);
+    if (!hasDatabase(directory)) continue;
+    const entries = await whileStill(directory, () => openDatabase(directory, service, files));
+    if (entries === null) return null;
     all.push(...entries);
   }
   return all;

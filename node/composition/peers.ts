@@ -100,8 +100,8 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
   };
 
   /**
-   * An observer that was paused with this node must not take its old height for the present. Validators are told it: they
-   * ask a quorum, and would otherwise wait for each other.
+   * An observer that was paused with this node must not take its old height for the present. Validators are told it:
+   * they ask a quorum, and would otherwise wait for each other.
    */
   function sourceFor(peer: PublicKey): BlockSource {
     const isUnsure = parts.pauses().confirmation() !== null || parts.pauses().isStale();

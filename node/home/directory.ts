@@ -1,4 +1,5 @@
 /** Directories whose names and entries survive a power failure. */
+import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 
@@ -12,6 +13,15 @@ export async function syncDirectory(path: string): Promise<void> {
     await directory.sync();
   } finally {
     await directory.close();
+  }
+}
+
+export function syncDirectoryNow(path: string): void {
+  const descriptor = openSync(path, SYNC_DIRECTORY_FLAGS);
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
   }
 }
 

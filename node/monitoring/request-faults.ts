@@ -13,7 +13,7 @@ export interface RequestFaults {
   damageFound(): number;
 }
 
-export function createRequestFaults(log: Log, onFault: (error: unknown) => void = () => {}): RequestFaults {
+export function createRequestFaults(log: Log, onFault: (error: unknown) => void): RequestFaults {
   /** Anyone can repeat a failing request until the log has filled the disk. */
   const shouldLog = createLogThrottle();
   let damageFound = 0;

@@ -80,7 +80,8 @@ export function watchWrites(
   void check();
   return {
     unwritable() {
-      for (const [store, code] of failed) return { store, code };
+      const [first] = failed;
+      if (first) return { store: first[0], code: first[1] };
       return full === undefined ? null : { store: full, code: 'DISK_FULL' };
     },
     note(error) {

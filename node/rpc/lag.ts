@@ -23,8 +23,6 @@ const LAGGING_CACHE_MS = 10;
 /** How long a read waits for missing blocks. A busy node is often a few blocks behind for a moment. */
 const CATCH_UP_MS = 1_000;
 
-const NO_PAUSES: Pauses = { confirmation: () => null, isStale: () => false };
-
 export interface Lag extends Pick<Pauses, 'confirmation'> {
   /** Holds only once the `confirmation` is over. */
   isCurrent(): boolean;
@@ -35,7 +33,7 @@ export interface Lag extends Pick<Pauses, 'confirmation'> {
 export function watchLag(
   chain: Pick<ChainReader, 'syncStatus' | 'finalHeight' | 'waitForBlock'>,
   node: Pick<NodeReader, 'unreadyReasons'>,
-  pauses: Pauses = NO_PAUSES,
+  pauses: Pauses,
 ): Lag {
   let validUntil = Number.NEGATIVE_INFINITY;
   let isCurrent = true;

@@ -1,4 +1,7 @@
-/** What comes into force for the next block. Only at the end of one, so that none has two values or versions of anything. */
+/**
+ * What comes into force for the next block. Only at the end of one, so that none has two values or versions of
+ * anything.
+ */
 
 import type { BlockContext } from '../../module/module.ts';
 import { CONFIG_VOTED, MODULES_INSTALLED, PROPOSALS_OUTDATED, READINESS_DECLARED } from '../../rules-version.ts';

@@ -28,8 +28,8 @@ export const hasDeparted = (state: StateReader, name: string, member: MemberId):
   formerMembers.get(state, name, member) !== null && memberships.get(state, member, name) === null;
 
 /**
- * Whether a purge with this time can be from while the member was out. It has to stay valid after the member's return, or
- * a replica that was away would keep the values. Its time protects what the member writes afterwards.
+ * Whether a purge with this time can be from while the member was out. It has to stay valid after the member's return,
+ * or a replica that was away would keep the values. Its time protects what the member writes afterwards.
  */
 export const mayBeFromAbsence = (state: StateReader, name: string, member: MemberId, time: Millis): boolean =>
   hasDeparted(state, name, member) || time - AHEAD_MS_MAX <= (returns.get(state, name, member) ?? -Infinity);

@@ -93,8 +93,8 @@ export const createWithFolders: typeof create = operation({
 });
 
 /**
- * Whose consent it takes to add or remove a member, unless that leaves by itself. One of two cannot expel the other. But
- * a member that may send nothing cannot hold up a removal: nobody could purge its folder, or get a purge confirmed.
+ * Whose consent it takes to add or remove a member, unless that leaves by itself. One of two cannot expel the other.
+ * But a member that may send nothing cannot hold up a removal: nobody could purge its folder, or get a purge confirmed.
  */
 export function neededFor(
   state: StateReader,

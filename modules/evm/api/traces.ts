@@ -75,7 +75,10 @@ function trialIn({ transaction }: RecordedTransaction, operation: number, gasMax
   return { ...call, from: evmAddressOf(sender), gasLimit: gasMax, accessList: [], accounts: [sender] };
 }
 
-/** A trace has the limits of a call that is alone in a transaction of version 7 or later, which the recorded one may have lacked. */
+/**
+ * A trace has the limits of a call that is alone in a transaction of version 7 or later, which the recorded one may
+ * have lacked.
+ */
 function isAsRecorded({ receipt }: RecordedTransaction, { outcome, gasUsed }: Execution): boolean {
   if (!receipt.succeeded) return outcome === receipt.code.toLowerCase();
   const [run] = runsIn(receipt.events);

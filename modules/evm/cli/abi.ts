@@ -38,7 +38,9 @@ export function wellFormed(abi: Items): Items {
   return [...usable.values()];
 }
 
-/** Finds a function by its name or signature. A signature needs no ABI, and takes its results from one if it has none. */
+/**
+ * Finds a function by its name or signature. A signature needs no ABI, and takes its results from one if it has none.
+ */
 export function findFunction(
   abi: Items,
   wanted: string,

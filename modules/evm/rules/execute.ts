@@ -18,8 +18,8 @@ import { executeVersion6 } from './version-6.ts';
 import { LedgerWorld } from './world.ts';
 
 /**
- * What a run may weigh besides its gas. With that of all its gas, a run stays below the limit of a transaction: an Ethereum
- * transaction that reached that would be undone with its nonce, and anyone could send it again.
+ * What a run may weigh besides its gas. With that of all its gas, a run stays below the limit of a transaction: an
+ * Ethereum transaction that reached that would be undone with its nonce, and anyone could send it again.
  */
 export const FREE_WEIGHT = 120_000;
 export const runWeightMax = (gasMax: number): number => FREE_WEIGHT + Math.floor(gasMax / GAS_PER_WEIGHT);

@@ -1,6 +1,6 @@
 /**
- * Finds all that the files of a module use and the realm lacks, in every branch. Unlike the checks of loading, this is no
- * part of the rules. It has no types, so it goes by names: one that is absent somewhere, and that no file defines.
+ * Finds all that the files of a module use and the realm lacks, in every branch. Unlike the checks of loading, this is
+ * no part of the rules. It has no types, so it goes by names: one that is absent somewhere, and that no file defines.
  */
 import { ABSENT } from '../realm/absent.ts';
 import { isAllowed, missingGlobal } from '../realm/language.ts';

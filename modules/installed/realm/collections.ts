@@ -1,6 +1,6 @@
 /**
- * `Map` and `Set`, with the behaviour of V8's, but in constant time whatever the keys. V8 hashes numbers without a seed,
- * a bigint by its lowest 64 bits and a long text by its length, and it walks past deleted keys.
+ * `Map` and `Set`, with the behaviour of V8's, but in constant time whatever the keys. V8 hashes numbers without a
+ * seed, a bigint by its lowest 64 bits and a long text by its length, and it walks past deleted keys.
  */
 import { sha256Hex } from '#crypto';
 import type { Owner } from './absent.ts';

@@ -164,7 +164,10 @@ const bytesPrototype = Object.getPrototypeOf(RealmBytes.prototype);
 const bytesMethods = metered(bytesPrototype, { 'at fill slice': byIndexes, 'every some': linear });
 const byValue = (a: number, b: number): number => a - b;
 
-/** With these, bytes have each method of lists that they have in JavaScript. So `pack` can tell by a name what is absent. */
+/**
+ * With these, bytes have each method of lists that they have in JavaScript. So `pack` can tell by a name what is
+ * absent.
+ */
 const laterBytesMethods: Methods = {
   ...metered(bytesPrototype, {
     'entries keys values': lengthOf,

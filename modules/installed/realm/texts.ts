@@ -17,7 +17,9 @@ const lengthOfText = (self: unknown, args: unknown[]): number => compared(checke
 /** In the worst case, a search compares at every place. */
 const search: Cost = (self, args) => chargeText((lengthOfText(self, args) * String(args[0]).length) / OBJECT_STEPS);
 
-/** Charges for the length that the result can have. In a replacement, `$` can stand for the match or the text around it. */
+/**
+ * Charges for the length that the result can have. In a replacement, `$` can stand for the match or the text around it.
+ */
 function chargeReplacement(text: string, wanted: string, replacement: string, countMax: number): void {
   if (!follows(REALM_TIME_BOUNDED)) {
     chargeText((text.length + 1) * replacement.length * (replacement.includes('$') ? text.length + 1 : 1));

@@ -17,8 +17,8 @@ const owners = entry(binaryStoredValue, (key: string) => `${moduleNameOf(key)}/.
 const separatorsOf = (form: string): string[] => ['/', ...(form.match(/(?<=>)[^<]*(?=<)/g) ?? [])];
 
 /**
- * Names the parts of a key before it is escaped. Null if none has a separator, or if one is not in the key as it is: its
- * function then gives several spellings one key on purpose. For the same reason, their order does not count.
+ * Names the parts of a key before it is escaped. Null if none has a separator, or if one is not in the key as it is:
+ * its function then gives several spellings one key on purpose. For the same reason, their order does not count.
  */
 export function ownerOf(form: string, path: string, parts: readonly string[]): Hash | null {
   if (!parts.every(part => path.includes(part))) return null;

@@ -147,7 +147,9 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
   /** Only the time of a block is the same on all nodes. */
   const presentTime = (consistency?: string): number => chain.status()[consistency === 'linearizable' ? 'time' : 'now'];
 
-  /** Returns the value of an idempotency key that earlier rules have let expire and be deleted; null if there is none. */
+  /**
+   * Returns the value of an idempotency key that earlier rules have let expire and be deleted; null if there is none.
+   */
   async function expiredValueOf(key: string, context: CallContext): Promise<Result<string | null, Fault>> {
     const oldest = parseIdempotencyKey(key) === null ? null : chain.history && chain.header(chain.history.from);
     // Such keys were written for a year, so a shorter history is not searched for each new key.

@@ -15,13 +15,11 @@ import { eachPage } from '../../../client/reading/pages.ts';
 import { BatchSender, operationCapacity } from '../../../client/transactions/batches.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
-import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { isTicketKey } from '../client/lock-place.ts';
 import { remove } from '../rules/delete.ts';
-import { isIdempotencyEntry } from '../rules/idempotency.ts';
 import { ABSENT } from '../rules/key-value.ts';
 import { parseKvKey } from './values.ts';
 
@@ -84,12 +82,10 @@ async function prune(context: SigningContext, wallet: Signatory, prefix: string)
     }
     const page = removals.length < chainInfo.limits.operationsMax ? await pages.next() : null;
     if (page?.done === false) {
-      for (const { key, value } of page.value) {
+      for (const { key } of page.value) {
         if (key <= last) throw badAnswer('the keys of a list are not in order');
         last = key;
-        // A node of an earlier release lists idempotency keys as expired.
-        const isKept = isTicketKey(key) || isIdempotencyEntry(key, decodeResponseBase64(value));
-        if (key.startsWith(prefix) && !isKept) removals.push(removalOf(key));
+        if (key.startsWith(prefix) && !isTicketKey(key)) removals.push(removalOf(key));
       }
       continue;
     }

@@ -81,7 +81,9 @@ export const idempotencyKeysIn = (operations: readonly Operation[]): Idempotency
       : [],
   );
 
-/** Returns what an idempotency key records, in base64, from an answer of `kv_get`; null if nothing was done under it. */
+/**
+ * Returns what an idempotency key records, in base64, from an answer of `kv_get`; null if nothing was done under it.
+ */
 export function recordIn(answer: Result<KeyValue, Fault>): Result<string | null, Fault> {
   if (answer.ok) return ok(answer.value.value);
   if (answer.error.code !== 'NOT_FOUND') return answer;

@@ -1,8 +1,8 @@
-import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
-import { EMPTY } from '../../../ledger/types/bytes.ts';
 /** Describes operations on keys. Writing a value that expires, on condition that the key has none, takes a lock. */
 
+import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
 import { described, exactDuration, type Html, html, type OperationDescriptions } from '../../../explorer/module.ts';
+import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { decodeName } from '../client/idempotency-name.ts';
 import { isIdempotencyEntry, parseIdempotencyKey } from '../rules/idempotency.ts';
 import { type Condition, TTL_MS_MAX } from '../rules/key-value.ts';

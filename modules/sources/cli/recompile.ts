@@ -1,4 +1,6 @@
-/** Compiles a published source again, and judges the result. It calls a source false only if nothing else explains it. */
+/**
+ * Compiles a published source again, and judges the result. It calls a source false only if nothing else explains it.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { runSolc, type Solc, type SolcContract, type SolcInput } from '../../evm/cli/compile.ts';

@@ -169,7 +169,7 @@ function proposing(change: Change): Operation {
 async function findEqual(context: SigningContext, { change, isUnchecked }: Proposed): Promise<Hash | null> {
   const { rpc, home, output, options, chainInfo } = context;
   const open = unwrap(await everyItem(rpc, 'validator_listProposals', {}));
-  const equal = open.find(each => isDeepStrictEqual(each.change, change) && Boolean(each.isUnchecked) === isUnchecked);
+  const equal = open.find(each => isDeepStrictEqual(each.change, change) && each.isUnchecked === isUnchecked);
   if (!equal || equal.proposer === (await chainInfo.memberOf(readWallet(home, options.wallet).address))) return null;
   output.note(`${equal.proposer} has proposed the same, so this is a vote for ${equal.id}`);
   return equal.id as Hash;

@@ -31,11 +31,8 @@ const obstacleLines = ({ validators }: Poll): string[] =>
 const poll = async (rpc: Rpc, { change, isUnchecked }: Proposed): Promise<Poll> =>
   unwrap(await rpc.call('validator_pollReadiness', { change, isUnchecked }));
 
-/** A node of an earlier release has none. */
-export async function awaitedAt(rpc: Rpc): Promise<readonly AwaitedChange[]> {
-  const listed = await everyItem(rpc, 'validator_listAwaited', {});
-  return !listed.ok && listed.error.code === 'METHOD_NOT_FOUND' ? [] : unwrap(listed);
-}
+export const awaitedAt = async (rpc: Rpc): Promise<readonly AwaitedChange[]> =>
+  unwrap(await everyItem(rpc, 'validator_listAwaited', {}));
 
 /** What a change waits for, in lines. */
 export async function waitText(rpc: Rpc, awaited: AwaitedChange): Promise<string> {
@@ -48,14 +45,9 @@ export async function waitText(rpc: Rpc, awaited: AwaitedChange): Promise<string
   return [`waits for ${what}`, ...obstacleLines(await poll(rpc, awaited))].join('\n  ');
 }
 
-const nodeTooOld = (): FaultError =>
-  new FaultError({
-    code: 'RELEASE_TOO_OLD',
-    message: 'this node runs an earlier release, which cannot tell whether the network would stop after this change',
-    hint: 'upgrade the node, or name one that is upgraded with --rpc; if all validators are ready, give --anyway',
-  });
-
-/** These two would wait for ever, as no operator is about to do anything. Only a proposal with --anyway gets past them. */
+/**
+ * These two would wait for ever, as no operator is about to do anything. Only a proposal with --anyway gets past them.
+ */
 function checkCanBeReady(change: Change, polled: Poll): void {
   if (areEnough(polled, isTrying)) return;
   const unsafe = polled.validators.find(({ obstacle }) => obstacle?.code === 'UPGRADE_UNSAFE');
@@ -74,16 +66,11 @@ function checkCanBeReady(change: Change, polled: Poll): void {
     });
 }
 
-/** Throws UPGRADE_UNSAFE, QUORUM_AWAY and RELEASE_TOO_OLD, unless --anyway is given. */
+/** Throws UPGRADE_UNSAFE and QUORUM_AWAY, unless --anyway is given. */
 export async function reviewReadiness({ rpc, output, options }: SigningContext, proposed: Proposed): Promise<void> {
-  const { change, isUnchecked } = proposed;
+  const { change } = proposed;
   if (!needsReadiness(change)) return;
-  const first = await rpc.call('validator_pollReadiness', { change, isUnchecked });
-  if (!first.ok && first.error.code === 'METHOD_NOT_FOUND') {
-    if (isChecked(options)) throw nodeTooOld();
-    return;
-  }
-  let polled = unwrap(first);
+  let polled = await poll(rpc, proposed);
   const isUndecided = (): boolean => !areEnough(polled, () => false) && polled.validators.some(isTrying);
   if (isUndecided()) output.note('the validators are trying this version on the stored values');
   for (const until = performance.now() + options.timeout; isUndecided() && performance.now() < until;) {
@@ -97,9 +84,7 @@ export async function reviewReadiness({ rpc, output, options }: SigningContext, 
 /** For a bond, which changes the set without a vote, and so without declarations. Throws QUORUM_AWAY. */
 export async function checkQuorumReady({ rpc, output }: SigningContext, change: Change): Promise<void> {
   if (change.type === 'add') await checkKeyInUse(rpc, change);
-  const asked = await rpc.call('validator_pollReadiness', { change });
-  if (!asked.ok && asked.error.code === 'METHOD_NOT_FOUND') throw nodeTooOld();
-  const polled = unwrap(asked);
+  const polled = await poll(rpc, { change, isUnchecked: false });
   const lines = obstacleLines(polled);
   if (!areEnough(polled, () => false))
     throw new FaultError({

@@ -1,5 +1,6 @@
 /** Decides who may call a server, and with which scopes: see docs/access.md. The node and its gateways share it. */
 import type { IncomingMessage } from 'node:http';
+import type { Watching } from '../../../client/follow-changes.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
 import { cancelled, fault } from '../../errors.ts';
 import type { Config } from '../../home/settings.ts';
@@ -8,7 +9,6 @@ import { createEncryptionCheck, type Encryption } from './encryption.ts';
 import { SCOPES, type Scope } from './scopes.ts';
 import { certificateFault, openTls, type Tls } from './tls.ts';
 import { openTokens, type Verdict } from './tokens.ts';
-import type { Watching } from './watch.ts';
 
 export type { Verdict };
 

@@ -14,12 +14,11 @@ import {
   type JWTVerifyResult,
   jwtVerify,
 } from 'jose';
-import { followChanges } from '../../../client/follow-changes.ts';
+import { followChanges, type Watching, watch } from '../../../client/follow-changes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { fault } from '../../errors.ts';
 import { invalidFile, readNamedFile } from './files.ts';
 import { pemBlocks } from './pem.ts';
-import { type Watching, watch } from './watch.ts';
 
 /** A token of an unknown key makes the node fetch the keys again, but not more often than this. */
 const FETCH_PAUSE_MS = 2_000;

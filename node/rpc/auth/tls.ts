@@ -3,12 +3,12 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { createSecureContext, createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
+import { type Watching, watch } from '../../../client/follow-changes.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { fault } from '../../errors.ts';
 import type { Config } from '../../home/settings.ts';
 import { invalidFile, readNamedFile } from './files.ts';
 import { pemBlocks } from './pem.ts';
-import { type Watching, watch } from './watch.ts';
 
 /** As long as a client may take for the headers of a request. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;

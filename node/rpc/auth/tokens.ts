@@ -3,6 +3,7 @@
 import { createPublicKey } from 'node:crypto';
 import { decodeJwt, errors, type JWTVerifyOptions, jwtVerify } from 'jose';
 import { LRUCache } from 'lru-cache';
+import { type Watching, watch } from '../../../client/follow-changes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
 import { fault } from '../../errors.ts';
@@ -19,7 +20,6 @@ import {
 } from './local-tokens.ts';
 import { openProviderKeys, type Verify } from './provider-keys.ts';
 import type { Scope } from './scopes.ts';
-import { type Watching, watch } from './watch.ts';
 
 /** How long a valid token is remembered. A signature takes longer to verify than most calls take. */
 const VERIFIED_MS = 60_000;

@@ -16,7 +16,9 @@ it.each([
   [{ ...login, passwordFile: 'sesame' }, 'AUTH_FILE_UNREADABLE'],
   [{ ...login, passwordFile: import.meta.filename, brokers: 'kafka.invalid:9092', plaintext: true }, 'TLS_NEEDED'],
 ] as const)('refuses options without showing a password (%#)', async (options, code) => {
-  const error = await readAccess({ brokers: '[::1]:9092', ...options }).catch(error => error);
+  const error = await readAccess({ brokers: '[::1]:9092', ...options }, { signal: AbortSignal.abort() }).catch(
+    error => error,
+  );
   expect(error.code).toBe(code);
   expect(error.message + JSON.stringify(error)).not.toContain('sesame');
 });

@@ -1,6 +1,5 @@
-/** The weight of a bundle bounds its time. time.long.test.ts runs all the worst cases, and this file a sample. */
+/** The weight of a bundle bounds its time. time.long.test.ts runs the worst cases, and this file sees that none is missing. */
 import { expect, it } from 'vitest';
-import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { ABSENT } from '../../../modules/installed/realm/absent.ts';
 import { MAP, SET } from '../../../modules/installed/realm/collections.ts';
 import { real } from '../../../modules/installed/realm/context.ts';
@@ -9,10 +8,7 @@ import { GLOBALS } from '../../../modules/installed/realm/intrinsics.ts';
 import { ALLOWED } from '../../../modules/installed/realm/language.ts';
 import { patternOf } from '../../../modules/installed/realm/patterns.ts';
 import { run } from './fixtures.ts';
-import { expectBounded, sampleOf, TRIALS } from './timing.ts';
 import { WORST_CASES } from './worst-cases.ts';
-
-const SEED = 8;
 
 /** They do nothing by themselves, or run once. Operators are listed one by one. */
 const INERT =
@@ -61,21 +57,4 @@ it('has a worst case for each function, operator and kind of syntax of the realm
   const covered = Object.keys(WORST_CASES).join(' ').split(' ');
   expect(wanted.length).toBeGreaterThan(250);
   expect(wanted.filter(name => !covered.includes(name))).toEqual([]);
-});
-
-it('takes about the time of its weight, in a sample of the worst cases', () => {
-  expectBounded(
-    sampleOf(({ group }) => group, SEED),
-    8_000,
-    RULES_VERSION_MAX,
-    SEED,
-  );
-});
-
-it('has maps whose keys cannot collide, also under version 7', () => {
-  const trials = TRIALS.filter(
-    ({ statement, setUp }) => statement === 'new Set(KEYS)' && /<< 64n\) \| 7n|colliding/.test(setUp),
-  );
-  expect(trials).toHaveLength(2);
-  expectBounded(trials, 60_000, 7, SEED);
 });

@@ -141,7 +141,9 @@ export class AccountFields {
     throw invalid(`its ${name} ${shown(text)} is not a whole number below 2^${bits}, in decimal or after 0x`);
   }
 
-  /** Without 0x, geth reads a nonce as decimal and Besu as hex, even if it is a JSON number. Dumps have it in decimal. */
+  /**
+   * Without 0x, geth reads a nonce as decimal and Besu as hex, even if it is a JSON number. Dumps have it in decimal.
+   */
   #nonce(isOfGenesis: boolean, invalid: Invalid): bigint {
     const nonce = this.#number('nonce', 64, invalid);
     const text = this.text('nonce') ?? '';

@@ -35,7 +35,10 @@ export interface Subscription extends Controls, Progress {
 
 export interface DeliveryPorts {
   readonly ledger: Ledger;
-  /** Resolves when the subscriber has the text. A {@link NotTaken} with status 413, or a timeout, asks for smaller batches. */
+  /**
+   * Resolves when the subscriber has the text. A {@link NotTaken} with status 413, or a timeout, asks for smaller
+   * batches.
+   */
   send(text: string): Promise<void>;
   onProgress(progress: Progress): void;
   /** Called with the reason before each new attempt, and with null after a success. */

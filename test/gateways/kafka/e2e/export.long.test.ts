@@ -233,7 +233,10 @@ it('tells an open transaction from none', async () => {
   await createTopic(kafka, 'doubt');
   const transaction = await predecessorFor('doubt').beginTransaction();
   await transaction.send({ messages: [{ topic: 'doubt', key: 'k', value: 'v' }] });
-  const cluster = await connect(await readAccess({ brokers: kafka.address }), new AbortController().signal);
+  const cluster = await connect(
+    await readAccess({ brokers: kafka.address }, { signal: AbortSignal.abort() }),
+    new AbortController().signal,
+  );
   onTestFinished(() => cluster.close());
   const topic = (await cluster.findTopic('doubt'))!;
   expect(await cluster.lastRecord(topic)).toEqual({ committed: null, isInDoubt: true });

@@ -6,7 +6,10 @@ import { createRequestFaults } from '../../../../node/monitoring/request-faults.
 
 test('logs each fault of a kind of request once, however often it is repeated, and counts all damage', () => {
   const lines: string[] = [];
-  const faults = createRequestFaults(createLog({ level: 'error', destination: { write: line => lines.push(line) } }));
+  const faults = createRequestFaults(
+    createLog({ level: 'error', destination: { write: line => lines.push(line) } }),
+    () => {},
+  );
   for (let height = 0; height < 100; height++) {
     faults.record('chain_getBlock', storeDamaged('level', `block ${height}`));
     faults.record('tx_get', storeDamaged('level', `block ${height}`));
@@ -24,7 +27,10 @@ test('logs each fault of a kind of request once, however often it is repeated, a
 
 test('tells failed assertions apart', () => {
   const lines: string[] = [];
-  const faults = createRequestFaults(createLog({ level: 'error', destination: { write: line => lines.push(line) } }));
+  const faults = createRequestFaults(
+    createLog({ level: 'error', destination: { write: line => lines.push(line) } }),
+    () => {},
+  );
   for (const fail of [() => assert(false, 'one'), () => assert(false, 'another')])
     try {
       fail();

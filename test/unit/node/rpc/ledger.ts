@@ -493,7 +493,7 @@ export function memoryLedger() {
     pool,
     prover,
     node,
-    lag: watchLag(chain, node),
+    lag: watchLag(chain, node, { confirmation: () => null, isStale: () => false }),
     ledgerModules: MODULES,
     condition,
     record: () => append([...pending.values()]),

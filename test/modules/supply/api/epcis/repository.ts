@@ -18,7 +18,7 @@ export async function repository(context = unlimited) {
   serveEpcis(app, {
     chain: ledger.reader,
     state: { index: () => ledger.supply } as never,
-    lag: watchLag(ledger.reader, { unreadyReasons: () => [] }),
+    lag: watchLag(ledger.reader, { unreadyReasons: () => [] }, { confirmation: () => null, isStale: () => false }),
     contextOf: () => context,
     beginHeader: finalHeightHeader(ledger.reader, { unreadyReasons: () => [] } as never),
     recordCall: (...what) => void called.push(what),

@@ -31,7 +31,7 @@ const answers: Record<string, () => unknown> = {
   validator_pollReadiness: () => ({ needed: 3, validators: polled }),
   validator_list: () => ({ items: validators.slice(0, 2), next: null }),
   validator_listProposals: () => ({
-    items: [{ id: proposal, proposer: 'org2', change: { type: 'add', ...validators[2] } }],
+    items: [{ id: proposal, proposer: 'org2', change: { type: 'add', ...validators[2] }, isUnchecked: false }],
     next: null,
   }),
 };
@@ -39,8 +39,7 @@ const answers: Record<string, () => unknown> = {
 beforeAll(async () => {
   node = await startStubServer(method => {
     const answer = answers[method];
-    if (answer) return { result: answer() };
-    return method === 'validator_pollReadiness' ? failure('METHOD_NOT_FOUND', -32601) : failure('NOT_FOUND', -32004);
+    return answer ? { result: answer() } : failure('NOT_FOUND', -32004);
   });
   await runCli(['wallet', 'create', 'org1'], { env });
 });
@@ -113,10 +112,4 @@ it.each([
   const { stderr, json } = await signed(...third, '--anyway');
   expect(stderr).toContain(`org2 has proposed the same, so this is a vote for ${proposal}`);
   expect(atob(json<{ tx: string }>().tx)).toContain(kind);
-});
-
-it('a node of an earlier release, which guards no vote, is not used without --anyway', async () => {
-  delete answers.validator_pollReadiness;
-  expect((await signed('propose', 'rules', '8')).stderr).toMatch(/^error: RELEASE_TOO_OLD: .+upgrade the node/);
-  expect((await signed('propose', 'rules', '8', '--anyway')).code).toBe(0);
 });
