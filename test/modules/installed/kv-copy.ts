@@ -4,7 +4,10 @@ import { join } from 'node:path';
 
 const RULES: string = join(import.meta.dirname, '../../../modules/kv/rules');
 
-/** Writes them into `folder`. Only the imports differ, and the name in kinds and state keys. */
+/**
+ * Writes them into `folder`. Only the imports differ, and the name in kinds and state keys. A module is not told the
+ * version of the rules, so the copy passes none on, and follows the latest.
+ */
 export function copyKv(folder: string, name: string): void {
   mkdirSync(folder, { recursive: true });
   copyFileSync(join(RULES, '../../../ledger/rules-version.ts'), join(folder, 'rules-version.ts'));
@@ -13,6 +16,6 @@ export function copyKv(folder: string, name: string): void {
       .replaceAll("'../../../ledger/module/contract.ts'", "'quorate/module'")
       .replaceAll('../../../ledger/rules-version.ts', './rules-version.ts')
       .replace(/(?<=['`])kv(?=['./])/g, name);
-    writeFileSync(join(folder, file), source);
+    writeFileSync(join(folder, file), file === 'key-value.ts' ? source : source.replaceAll(', rulesVersion', ''));
   }
 }
