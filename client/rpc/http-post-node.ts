@@ -20,7 +20,7 @@ const http = process.getBuiltinModule('node:http');
 
 import type { NodeUrl } from './node-url.ts';
 import { credentialsOf } from './node-url.ts';
-import { RECEIPT_RESPONSE_BYTES_MAX } from './response-size.ts';
+import { readBytesMax } from './response-size.ts';
 import { tryParseJson } from './untrusted-json.ts';
 
 const initialFetch = globalThis.fetch;
@@ -35,17 +35,17 @@ export function postTo(node: NodeUrl, fetch?: typeof globalThis.fetch): Post {
     return postByFetch(node, fetch);
   // Common firewalls refuse a request without a user agent, which `fetch` adds by itself.
   const fixed = { 'user-agent': 'Quorate', ...headersFor(node), 'accept-encoding': 'identity' };
-  return async (body, signal) => {
+  return async (body, signal, withReceipt = false) => {
     const headers = node.authToken === undefined ? fixed : { ...fixed, ...(await credentialsOf(node)) };
     // The server may have closed idle connections while the event loop was blocked, and a request on one of them would
     // count as lost. Between two of these the loop polls its sockets, and notices that.
     await setImmediate();
     await setImmediate();
-    return send(url, { method: 'POST', headers }, body, signal);
+    return send(url, { method: 'POST', headers }, body, signal, readBytesMax(withReceipt));
   };
 }
 
-function send(url: URL, options: RequestOptions, body: string, signal: AbortSignal): Promise<Reply> {
+function send(url: URL, options: RequestOptions, body: string, signal: AbortSignal, bytesMax: number): Promise<Reply> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
     const request = http.request(url, options, read);
@@ -67,7 +67,7 @@ function send(url: URL, options: RequestOptions, body: string, signal: AbortSign
       response.on('error', onError);
       response.on('data', (chunk: Uint8Array) => {
         bytes += chunk.length;
-        if (bytes > RECEIPT_RESPONSE_BYTES_MAX) fail(new Error(TOO_LARGE));
+        if (bytes > bytesMax) fail(new Error(TOO_LARGE));
         else chunks.push(chunk);
       });
       response.on('end', () => {

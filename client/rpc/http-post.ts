@@ -2,11 +2,10 @@
 
 import type { NodeUrl } from './node-url.ts';
 import { credentialsOf } from './node-url.ts';
-import { RECEIPT_RESPONSE_BYTES_MAX } from './response-size.ts';
+import { readBytesMax } from './response-size.ts';
 import { tryParseJson } from './untrusted-json.ts';
 
-/** Without a bound, a faulty server could fill the client's memory. */
-export const TOO_LARGE = `an answer of more than ${RECEIPT_RESPONSE_BYTES_MAX} bytes`;
+export const TOO_LARGE = 'an answer that is larger than any of a node';
 
 export const FINAL_HEIGHT_HEADER = 'quorate-final-height';
 export const GENESIS_HEADER = 'quorate-genesis';
@@ -24,19 +23,19 @@ export interface Reply {
 }
 
 /** Rejects if the connection fails, the response is too large, or `signal` is aborted. */
-export type Post = (body: string, signal: AbortSignal) => Promise<Reply>;
+export type Post = (body: string, signal: AbortSignal, withReceipt?: boolean) => Promise<Reply>;
 
 export function postTo(node: NodeUrl, fetch = globalThis.fetch): Post {
-  return async (body, signal) => {
+  return async (body, signal, withReceipt) => {
     const headers = { ...headersFor(node), ...(node.authToken !== undefined && (await credentialsOf(node))) };
     const response = await fetch(node.url, { method: 'POST', headers, body, redirect: 'error', signal });
-    const json = tryParseJson(await readText(response));
+    const json = tryParseJson(await readText(response, withReceipt));
     const finalHeight = response.headers.get(FINAL_HEIGHT_HEADER);
     return { status: response.status, finalHeight, genesisId: response.headers.get(GENESIS_HEADER), json };
   };
 }
 
-export async function readText(response: Response): Promise<string> {
+export async function readText(response: Response, withReceipt = false): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
   let bytes = 0;
@@ -44,7 +43,7 @@ export async function readText(response: Response): Promise<string> {
   const reader = response.body?.getReader();
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
     bytes += part.value.length;
-    if (bytes > RECEIPT_RESPONSE_BYTES_MAX) {
+    if (bytes > readBytesMax(withReceipt)) {
       await reader?.cancel();
       throw new Error(TOO_LARGE);
     }

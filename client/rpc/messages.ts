@@ -10,6 +10,7 @@ import { isPrivateMethod, staysTrue, subjectOf } from './consistency.ts';
 import type { Post, Reply } from './http-post.ts';
 import { badAnswerFault, faultOf } from './node-faults.ts';
 import type { NodeUrl } from './node-url.ts';
+import { holdsReceipt } from './response-size.ts';
 import { isResultOf } from './result-check.ts';
 import { objectOf } from './untrusted-json.ts';
 
@@ -23,8 +24,8 @@ export interface Node {
   readonly isPlain: boolean;
   readonly post: Post;
   readonly batchers: Readonly<Record<Lane, Batcher>>;
-  /** Whether it has named the pinned network, and no request has failed since. */
-  isIdentified: boolean;
+  /** The network that it has named last; null if it has named none, or a request has failed since. */
+  genesisId: string | null;
 }
 
 export function nodeAt(address: NodeUrl, fetch?: typeof globalThis.fetch): Node {
@@ -33,12 +34,12 @@ export function nodeAt(address: NodeUrl, fetch?: typeof globalThis.fetch): Node 
     url: address.url,
     isPlain: address.isPlain === true,
     post,
-    batchers: forEachLane(() => new Batcher(post)),
-    isIdentified: false,
+    batchers: forEachLane(lane => new Batcher((body, signal) => post(body, signal, lane !== 'read'))),
+    genesisId: null,
   };
 }
 
-/** The calls of one lane share requests. They take about equally long, and their answers are small. */
+/** The calls of one lane share requests. They take about equally long, and their answers are mostly small. */
 export type Lane = 'read' | 'submit' | 'submitAndWait';
 
 export const forEachLane = <T>(create: (lane: Lane) => T): Record<Lane, T> => ({
@@ -80,7 +81,7 @@ export function singleCall<M extends MethodName>(method: M, params: unknown): Me
     isPrivate: isPrivateMethod(method),
     lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null,
     send: ({ post, batchers }, signal, lane) =>
-      lane ? batchers[lane].call(call, signal) : post(callText(call, 0), signal),
+      lane ? batchers[lane].call(call, signal) : post(callText(call, 0), signal, holdsReceipt(method)),
     parse: (url, json) => resultOf(url, method, json),
     staysTrue: (answer, finalHeight) => staysTrue(subjectOf(method, objectOf(params)), finalHeight, answer),
   };

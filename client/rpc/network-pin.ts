@@ -5,7 +5,9 @@ import { otherNetworkFault } from './node-faults.ts';
 export interface PinOptions {
   /** By default, that of the first node that answers. */
   readonly genesisId?: string | undefined;
-  /** Stores the genesis id of the first node, before anything is sent to it. A fault keeps that node from being used. */
+  /**
+   * Stores the genesis id of the first node, before anything is sent to it. A fault keeps that node from being used.
+   */
   remember?(genesisId: string): Fault | null;
 }
 
@@ -19,6 +21,10 @@ export class NetworkPin {
     this.#hint = hint;
     this.#genesisId = genesisId;
     this.#remember = remember;
+  }
+
+  get genesisId(): string | undefined {
+    return this.#genesisId;
   }
 
   /** Returns OTHER_NETWORK unless this is the genesis of the pin. Null stands for one that is not known. */

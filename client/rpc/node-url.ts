@@ -73,7 +73,9 @@ export async function credentialsOf({ headers, authToken }: NodeUrl): Promise<No
   return { authorization: `Bearer ${bareToken(typeof authToken === 'string' ? authToken : await authToken())}` };
 }
 
-/** Returns those of the nodes that the one token of a client is for. Throws AUTH_NODES_UNMARKED if that is not known. */
+/**
+ * Returns those of the nodes that the one token of a client is for. Throws AUTH_NODES_UNMARKED if that is not known.
+ */
 function tokenHolders(nodes: readonly NodeUrl[]): readonly NodeUrl[] {
   const marked = nodes.filter(({ isMarked }) => isMarked);
   if (marked.length > 0) return marked;

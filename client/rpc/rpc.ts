@@ -14,7 +14,7 @@ import { createFailover, type FailoverCall, isAnswer, retryDelayOf } from './fai
 import { createClientHeights, Freshness } from './freshness.ts';
 import type { Reply } from './http-post.ts';
 import { batchCall, type Lane, type Message, type Node, nodeAt, singleCall } from './messages.ts';
-import type { NetworkPin } from './network-pin.ts';
+import { NetworkPin } from './network-pin.ts';
 import { accessFault, isNodeSpecific, isTransient, ORIGIN_HINT, unreachableFault } from './node-faults.ts';
 import { type AuthOptions, parseNodeUrls, tlsNeededFault } from './node-url.ts';
 import { createDeadline, pause } from './timer.ts';
@@ -39,7 +39,10 @@ export interface RpcOptions extends AuthOptions {
    * also disregards what other clients of this process have seen.
    */
   readonly consistency?: Consistency | undefined;
-  /** Keeps the client on the first network that the pin has seen. Nodes of any other give OTHER_NETWORK. */
+  /**
+   * Keeps the client on the first network that the pin has seen. Nodes of any other give OTHER_NETWORK. Without it, the
+   * client keeps to a network once it has submitted a transaction there.
+   */
   readonly pin?: NetworkPin | undefined;
   /** Whether simultaneous calls may share a request; true by default. Some proxies refuse JSON-RPC batches. */
   readonly shouldBatch?: boolean;
@@ -132,9 +135,13 @@ const CONNECT_ERRORS = [
   'UND_ERR_CONNECT_TIMEOUT',
 ];
 
+const ONE_NETWORK_HINT = 'give a client only nodes of one network, and create a new client for a new network';
+
 /** Creates a client. Throws a `FaultError` with the code BAD_URL if a URL is invalid. */
 export function rpcClient(options: RpcOptions): Rpc {
-  const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true, pin } = options;
+  const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true } = options;
+  let { pin } = options;
+  let lastGenesisId: string | null = null;
   const nodes = parseNodeUrls(options.urls, options.authToken).map(address => nodeAt(address, options.fetch));
   const inTurn = createTurns(shouldBatch, timeoutMs);
   const failOver = createFailover(nodes);
@@ -146,6 +153,7 @@ export function rpcClient(options: RpcOptions): Rpc {
     call.transient = null;
     return failOver(call, async (node, cancelled) => {
       const result = await send(node, call, lane, cancelled);
+      lastGenesisId = node.genesisId ?? lastGenesisId;
       if (!result.ok && isTransient(result.error)) call.transient = result.error;
       return result;
     });
@@ -197,14 +205,19 @@ export function rpcClient(options: RpcOptions): Rpc {
     }
   }
 
-  const complete = <P>(method: MethodName, params: P): P =>
-    consistency === 'current' ? params : withConsistency(method, params, consistency);
+  function prepare<P>(method: MethodName, params: P): P {
+    // A retry that reached another network with the same chain id would pay there too.
+    if (lastGenesisId !== null && method.startsWith('tx_submit'))
+      pin ??= new NetworkPin(ONE_NETWORK_HINT, { genesisId: lastGenesisId });
+    return consistency === 'current' ? params : withConsistency(method, params, consistency);
+  }
+
   return {
     call: (method, params, callOptions = {}) =>
-      callWithRetries(singleCall(method, complete(method, params)), callOptions),
+      callWithRetries(singleCall(method, prepare(method, params)), callOptions),
     callMany(method, params, callOptions = {}) {
-      const completed = params.map(callParams => complete(method, callParams));
-      return callInBatches(callWithRetries, nodes.length > 1, method, completed, callOptions);
+      const prepared = params.map(callParams => prepare(method, callParams));
+      return callInBatches(callWithRetries, nodes.length > 1, method, prepared, callOptions);
     },
   };
 }
@@ -223,26 +236,25 @@ async function send<T>(
   const deadline = createDeadline(limitMs, cancelled, call.signal);
   try {
     // A network with the same chain id would execute a transaction before its answer is rejected.
-    const unfit = call.pin && !node.isIdentified ? await identify(node, call.pin, lane, deadline.signal) : null;
+    const { pin } = call;
+    const unfit = pin && node.genesisId !== pin.genesisId ? await identify(node, pin, lane, deadline.signal) : null;
     if (unfit !== null) return err(unfit);
     const reply = await call.message.send(node, deadline.signal, lane);
-    const foreign = call.pin?.check(url, reply.genesisId) ?? null;
-    if (foreign !== null) {
-      node.isIdentified = false;
-      return err(foreign);
-    }
+    node.genesisId = reply.genesisId ?? node.genesisId;
+    const foreign = pin?.check(url, reply.genesisId) ?? null;
+    if (foreign !== null) return err(foreign);
     const answer = call.message.parse(url, reply.json);
     if (!answer.ok && mayHaveExecuted(answer.error)) call.onResponseLost?.();
     if (lane !== null && !answer.ok && isCrowdedOut(answer.error)) return await send(node, call, null, cancelled);
     if (answer.ok || answer.error.code !== 'BAD_ANSWER') return acceptIfCurrent(answer, node, reply, call);
-    node.isIdentified = false;
+    node.genesisId = null;
     const refusal = accessFault(url, reply.status);
     if (refusal !== null) return err(refusal);
     // This may be a proxy's error page, and the node behind it may have executed the call.
     call.onResponseLost?.();
     return answer;
   } catch (error) {
-    node.isIdentified = false;
+    node.genesisId = null;
     // If the caller has cancelled the call, the node is not to blame.
     call.signal?.throwIfAborted();
     if (!CONNECT_ERRORS.includes(reasonOf(error))) call.onResponseLost?.();
@@ -259,9 +271,8 @@ async function identify(node: Node, pin: NetworkPin, lane: Lane | null, signal: 
   const reply = await message.send(node, signal, lane && message.lane);
   const status = message.parse(node.url, reply.json);
   if (!status.ok) return (status.error.code === 'BAD_ANSWER' && accessFault(node.url, reply.status)) || status.error;
-  const foreign = pin.check(node.url, status.value.genesisId);
-  node.isIdentified = foreign === null;
-  return foreign;
+  node.genesisId = status.value.genesisId;
+  return pin.check(node.url, node.genesisId);
 }
 
 function acceptIfCurrent<T>(answer: Result<T, Fault>, node: Node, reply: Reply, call: Call<T>): Result<T, Fault> {

@@ -4,7 +4,6 @@ import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../api.ts';
-import { NetworkPin } from '../rpc/network-pin.ts';
 import { type Rpc, readingLocally, withTimeLimit } from '../rpc/rpc.ts';
 import { asVaultFault, type Signatory, waitingAtMost } from '../wallet/signing-key.ts';
 import { type AttemptStore, NO_ATTEMPTS } from './attempts.ts';
@@ -30,15 +29,6 @@ const TIMEOUT_MS = VALID_MS + OUTCOME_GRACE_MS;
  */
 export type FindEarlier = (rpc: Rpc, refused: FinalReceipt | null) => Promise<Result<FinalReceipt, Fault> | null>;
 
-/** The network for which each client has signed first. A retry that reached another one would pay there too. */
-const pins = new WeakMap<Rpc, NetworkPin>();
-
-function checkNetwork(rpc: Rpc, genesisId: string): Fault | null {
-  const hint = 'nothing was sent: give a client only nodes of one network, and create a new client for a new network';
-  if (!pins.has(rpc)) pins.set(rpc, new NetworkPin(hint));
-  return pins.get(rpc)!.check('the node', genesisId);
-}
-
 /**
  * Sends the operations as one transaction, and returns its receipt once it has taken effect. If the ledger refuses it,
  * returns a fault with the code of the refusal, and the receipt in `data`. Give `attempts` unless the ledger refuses
@@ -60,8 +50,6 @@ export async function sendTransaction(
     limited.call('chain_getStatus', {}),
     findEarlier(readingLocally(limited), null),
   ]);
-  const moved = status.ok ? checkNetwork(rpc, status.value.genesisId) : null;
-  if (moved !== null) return err(moved);
   if (earlier !== null) return earlier;
   if (!status.ok) return status;
   const ledger = { now: status.value.now, chainId: (chainId ?? status.value.chainId) as ChainId };

@@ -7,7 +7,7 @@
  * request.
  */
 
-import { RESPONSE_BYTES_MAX, responseBytesMaxOf } from '../../client/rpc/response-size.ts';
+import { holdsReceipt, RESPONSE_BYTES_MAX, resultBytesMax } from '../../client/rpc/response-size.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { HASHED_LENGTH_MAX } from '../../ledger/types/json.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
@@ -239,7 +239,7 @@ const resultText = (id: Id, json: string): string => `{"jsonrpc":"2.0","result":
 
 function serialize(value: unknown, { name }: Method): Result<string, Fault> {
   const json = JSON.stringify(value);
-  return Buffer.byteLength(json) > responseBytesMaxOf(name) ? err(afterExecution(tooLarge())) : ok(json);
+  return Buffer.byteLength(json) > resultBytesMax(holdsReceipt(name)) ? err(afterExecution(tooLarge())) : ok(json);
 }
 
 export function tooLarge(): Fault {

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { postTo as postByFetch, TOO_LARGE } from '../../../../client/rpc/http-post.ts';
 import { postTo as postUnderNode } from '../../../../client/rpc/http-post-node.ts';
 import { type NodeUrl, parseNodeUrl } from '../../../../client/rpc/node-url.ts';
-import { RECEIPT_RESPONSE_BYTES_MAX } from '../../../../client/rpc/response-size.ts';
+import { readBytesMax } from '../../../../client/rpc/response-size.ts';
 import { deadUrl } from '../../../unit/client/stub-server.ts';
 
 async function serve(listener: RequestListener): Promise<NodeUrl> {
@@ -60,7 +60,7 @@ describe.each([
   });
 
   it('stops reading a response that is too large', async () => {
-    const node = await serve((_, response) => response.write(new Uint8Array(RECEIPT_RESPONSE_BYTES_MAX + 1)));
+    const node = await serve((_, response) => response.write(new Uint8Array(readBytesMax(false) + 1)));
     await expect(postTo(node)('', never)).rejects.toThrow(TOO_LARGE);
   });
 

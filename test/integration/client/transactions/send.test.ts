@@ -64,19 +64,23 @@ it.each([
   expect(sent).toMatchObject({ error: { message } });
 });
 
-it('sends nothing when another network with the same chain id answers at the address of a client', async () => {
-  let genesisId = '01'.repeat(32);
-  const node = await startStubServer(method =>
-    method === 'chain_getStatus'
-      ? { result: { chainId: 'test', genesisId, now: new Date().toISOString() } }
-      : failure('UNKNOWN_SENDER'),
-  );
-  onTestFinished(() => node.close());
-  const rpc = rpcClient({ urls: [node.url] });
-  const send = () => sendOperations(rpc, { address, key }, [operationOf(put, price)]);
-  expect(await send()).toMatchObject({ error: { code: 'UNKNOWN_SENDER' } });
-  genesisId = '02'.repeat(32);
-  expect(await send()).toMatchObject({ error: { code: 'OTHER_NETWORK' } });
+it('sends nothing to another network with the same chain id, once a client has sent to one', async () => {
+  const nodeOf = async genesisId => {
+    const node = await startStubServer(method =>
+      method === 'chain_getStatus' ? { result: { genesisId, now: new Date().toISOString() } } : failure('PRUNED'),
+    );
+    onTestFinished(() => node.close());
+    return Object.assign(node, { genesisId });
+  };
+  const [own, other] = [await nodeOf('01'.repeat(32)), await nodeOf('02'.repeat(32))];
+  const rpc = rpcClient({ urls: [own.url, other.url], retryTimeoutMs: 0 });
+  const send = () => sendOperations(rpc, { address, key }, [operationOf(put, price)], { timeoutMs: 1_000 });
+  // The first node refuses in a way that lets the client ask the next.
+  expect((await send()).ok).toBe(false);
+  expect(own.calls.map(({ method }) => method)).toContain('tx_submit');
+  await own.close();
+  expect((await send()).ok).toBe(false);
+  expect(new Set(other.calls.map(({ method }) => method))).toEqual(new Set(['chain_getStatus']));
 });
 
 it('returns the earlier transaction if the name was used for other operations', async () => {
