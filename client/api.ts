@@ -2710,6 +2710,8 @@ export interface Methods {
       /** The proof of access, which names the collection. */
       access: string;
       key: string;
+      /** Only versions whose session begins with it. */
+      mark?: string;
       after?: string;
       quorum?: string;
     },

@@ -2,15 +2,20 @@
 
 import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
-import { fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
+import { type Bytes, fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
+import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { type Level, openLevel, storeDamaged } from '../../../node/module.ts';
 import type { Entries } from '../replication/replica.ts';
+import { setHistory } from '../replication/store.ts';
+import { history, versions } from '../replication/tables.ts';
+import { dotOf } from '../rules/version.ts';
 
-const FORMAT = 1;
+const FORMAT = 2;
 const FORMAT_KEY = utf8('mformat');
 /** So many waiting changes share a sync. */
 const GROUP_MAX = 64;
+const MIGRATION_PAGE = 256;
 
 /** The effects of `replication/replica.ts` of these names. */
 export interface Database extends StateReader {
@@ -28,13 +33,38 @@ interface Waiting extends PromiseWithResolvers<unknown> {
 
 type OnDamage = (fault: FaultError) => void;
 
+async function writeDraft(level: Level, draft: Overlay): Promise<void> {
+  const writes = [...draft.writes()];
+  if (writes.length === 0) return;
+  await level.write(batch => {
+    for (const [key, value] of writes) value === null ? batch.delete(utf8(key)) : batch.put(utf8(key), value);
+  }, true);
+}
+
+const draftOn = (level: Level): Overlay => new Overlay({ get: key => level.get(utf8(key)) });
+
+/** Format 1 lacks the table `marked`. After a crash, this begins again. */
+async function addMarks(level: Level): Promise<void> {
+  for (let after: Bytes | null = null; ;) {
+    const page = await level.page(utf8('v'), after, MIGRATION_PAGE);
+    if (page.length === 0) return;
+    const draft = draftOn(level);
+    for (const [, value] of page) {
+      const { header } = decodeTrusted(versions.codec, value).version;
+      setHistory(draft, header, history.get(draft, header.collection, header.key, dotOf(header)));
+    }
+    await writeDraft(level, draft);
+    after = page.at(-1)![0];
+  }
+}
+
 async function openStore(directory: string, damaged?: OnDamage): Promise<Level> {
   const level = await openLevel(directory, damaged);
   try {
-    if (level.isNew) {
-      await level.write(batch => batch.put(FORMAT_KEY, Uint8Array.of(FORMAT)), true);
-      await level.finishCreation();
-    }
+    const isFirstFormat = level.get(FORMAT_KEY)?.[0] === 1;
+    if (isFirstFormat) await addMarks(level);
+    if (isFirstFormat || level.isNew) await level.write(batch => batch.put(FORMAT_KEY, Uint8Array.of(FORMAT)), true);
+    if (level.isNew) await level.finishCreation();
     const format = level.get(FORMAT_KEY);
     if (format === null) throw storeDamaged(directory, 'its entry "format" is missing');
     if (format[0] === FORMAT) return level;
@@ -78,13 +108,9 @@ export async function openDatabase(directory: string, damaged?: OnDamage): Promi
       const group = waiting.splice(0, GROUP_MAX);
       try {
         await ready('write');
-        const draft = new Overlay({ get });
+        const draft = draftOn(level);
         const results = group.map(({ change }) => change(draft));
-        const writes = [...draft.writes()];
-        if (writes.length > 0)
-          await level.write(batch => {
-            for (const [key, value] of writes) value === null ? batch.delete(utf8(key)) : batch.put(utf8(key), value);
-          }, true);
+        await writeDraft(level, draft);
         for (const [at, { resolve }] of group.entries()) resolve(results[at]);
       } catch (error) {
         for (const { reject } of group) reject(error);

@@ -11,6 +11,7 @@ import {
   method,
   note,
   nullable,
+  text,
   textLike,
   timeoutNumber,
   toBase64,
@@ -127,17 +128,18 @@ export function readMethods(ports: CollectionPorts): Method[] {
       params: {
         access,
         key: keyText,
+        mark: v.optional(note('Only versions whose session begins with it.', text('12 hex digits', /^[0-9a-f]{12}$/))),
         after: v.optional(v.pipe(v.string(), v.maxLength(64))),
         quorum: v.optional(quorumText),
       },
       result: v.object({ versions: versionList, next }),
       errors: LISTING_ERRORS,
-      handler: ({ access, key, after = null, quorum }) =>
+      handler: ({ access, key, mark, after = null, quorum }) =>
         reading(access, function* (replica, collection) {
           const { name } = collection;
           const failure = after === null ? yield* completeStore(replica, collection, quorum) : null;
           if (failure) return err(failure);
-          const { items, next } = yield* historyOf(replica, name, key, after, PAGE);
+          const { items, next } = yield* historyOf(replica, name, key, after, PAGE, mark);
           return ok({ versions: items.map(found => presentVersion(replica, found)), next });
         }),
     }),

@@ -192,8 +192,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     const replaced = (node: ReplicaNode) => replacedBy(node, name, key, kind, given);
     // Before the search, or an attempt that has missed the first one could replace what was written after that.
     const before = once === undefined ? null : await withNode(replaced);
-    const found =
-      once === undefined ? null : await findNamed(listings.history(key), signer.address, once).then(ok, asResult);
+    const found = once === undefined ? null : await findNamed(listings, key, signer.address, once).then(ok, asResult);
     if (found?.ok === false) return found;
     const earlier = found?.value;
     if (earlier) {

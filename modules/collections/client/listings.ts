@@ -27,6 +27,11 @@ interface ListOptions extends ReadOptions {
   readonly after?: string | undefined;
 }
 
+interface HistoryOptions extends ReadOptions {
+  /** Only versions whose session begins with these bytes, in hex. */
+  readonly mark?: string;
+}
+
 export interface WatchOptions {
   readonly signal?: AbortSignal;
   /** Called once the node watches. */
@@ -40,7 +45,7 @@ export interface Listings {
   /** The keys that have a value, in order. */
   keys(prefix?: string, options?: ListOptions): AsyncIterable<ListedKey>;
   /** Newest first. */
-  history(key: string, options?: ReadOptions): AsyncIterable<VersionInfo>;
+  history(key: string, options?: HistoryOptions): AsyncIterable<VersionInfo>;
   /** The versions that the node stores from now on. It waits out a node that is down. */
   watch(prefix?: string, options?: WatchOptions): AsyncIterable<VersionInfo>;
   /** Pairs of different versions that one author has signed with the same dot. */
@@ -105,12 +110,12 @@ export function createListings(name: string, withNode: WithNode): Listings {
       options.after?.startsWith(prefix) ? options.after : null,
     );
 
-  const historyOf = (key: string, options: ReadOptions): AsyncGenerator<VersionInfo> =>
+  const historyOf = (key: string, { mark, ...options }: HistoryOptions): AsyncGenerator<VersionInfo> =>
     pages(async (node, after) => {
       const { versions, next } = unwrap(
         await node.rpc.call(
           'private_getHistory',
-          { access: node.access, key, ...given('', after), ...quorumOf(options) },
+          { access: node.access, key, ...(mark && { mark }), ...given('', after), ...quorumOf(options) },
           { longPollMs: QUORUM_WAIT_MS },
         ),
       );

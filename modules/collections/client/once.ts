@@ -4,31 +4,30 @@
  */
 import { sha256, sha256Hex } from '#crypto';
 import type { Address } from '../../../ledger/types/address.ts';
-import { type Bytes, concatBytes, equalBytes, utf8 } from '../../../ledger/types/bytes.ts';
+import { type Bytes, concatBytes, equalBytes, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { type Kind, SALT_BYTES } from '../rules/version.ts';
+import { type Kind, MARK_BYTES, markIn, SALT_BYTES } from '../rules/version.ts';
+import type { Listings } from './listings.ts';
 import type { ReplicaNode } from './replica-node.ts';
 import { fetchBody, sendVersion, type VersionInfo } from './versions.ts';
 
-/** The rest of a session stays random, so that two attempts in the same millisecond have different dots. */
-const MARK_BYTES = 6;
-
-const markIn = ({ signed }: VersionInfo): Bytes => signed.header.session.subarray(0, MARK_BYTES);
 const markOf = (name: string): Bytes => sha256(utf8(name)).subarray(0, MARK_BYTES);
 
+/** The rest of a session stays random, so that two attempts in the same millisecond have different dots. */
 export const namedSession = (name: string, random: Bytes): Bytes =>
   concatBytes(markOf(name), random.subarray(MARK_BYTES));
 
-/** `history` is newest first. Of versions that were written concurrently, it returns the oldest. */
+/** Of versions that were written concurrently, it returns the oldest. */
 export async function findNamed(
-  history: AsyncIterable<VersionInfo>,
+  listings: Listings,
+  key: string,
   author: Address,
   name: string,
 ): Promise<VersionInfo | null> {
-  const mark = markOf(name);
+  const mark = toHex(markOf(name));
   let found: VersionInfo | null = null;
-  for await (const version of history)
-    if (version.author === author && equalBytes(markIn(version), mark)) found = version;
+  for await (const version of listings.history(key, { mark }))
+    if (version.author === author && markIn(version.signed.header) === mark) found = version;
   return found;
 }
 
@@ -63,7 +62,7 @@ const ttlOf = ({ erasesAt, time }: VersionInfo): number | null => (erasesAt === 
 const mayRepeat = (one: VersionInfo, other: VersionInfo): boolean =>
   [one, other].every(({ kind }) => kind === 'value') &&
   one.author === other.author &&
-  equalBytes(markIn(one), markIn(other)) &&
+  markIn(one.signed.header) === markIn(other.signed.header) &&
   ttlOf(one) === ttlOf(other) &&
   one.signed.header.size === other.signed.header.size;
 

@@ -88,16 +88,17 @@ export function* keysOf(
   return { items, next: page.length < limit ? null : keys.at(-1)! };
 }
 
-/** All versions of a key, newest first. */
+/** All versions of a key, or those with the mark, newest first. */
 export function* historyOf(
   replica: Replica,
   collection: string,
   key: string,
   after: string | null,
   limit: number,
+  mark?: string,
 ): Task<Page<Found>> {
   yield* expire(replica);
-  const prefix = prefixOf('t', collection, key);
+  const prefix = mark === undefined ? prefixOf('t', collection, key) : `${prefixOf('o', collection, key)}${mark}/`;
   const page = yield* list(prefix, after && prefix + after, limit);
   const ids = page.flatMap(([, value]) => decodeTrusted(history.codec, value).toSorted(compareText).slice(0, 2));
   return {

@@ -4,7 +4,7 @@ import type { ModuleState } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';
-import { dotOf, type Header, isErasing, isPurge, type Version } from '../rules/version.ts';
+import { dotOf, type Header, isErasing, isPurge, markIn, type Version } from '../rules/version.ts';
 import { hasRoomFor, updateTree } from './hash-tree.ts';
 import {
   covered,
@@ -14,6 +14,7 @@ import {
   floors,
   heads,
   history,
+  marked,
   partKey,
   STORED_PART_BYTES,
   type Stored,
@@ -92,11 +93,16 @@ export function insert(draft: ModuleState, incoming: Incoming, now: Millis, byte
   return 'stored';
 }
 
+export function setHistory(draft: ModuleState, header: Header, ids: readonly Hash[] | null): void {
+  const dot = dotOf(header);
+  history.set(draft, ids, header.collection, header.key, dot);
+  marked.set(draft, ids, header.collection, header.key, markIn(header), dot);
+}
+
 function addToHistory(draft: ModuleState, id: Hash, version: Version): void {
   const { collection, key, author } = version.header;
-  const dot = dotOf(version.header);
-  const same = history.get(draft, collection, key, dot) ?? [];
-  history.set(draft, [...same, id], collection, key, dot);
+  const same = history.get(draft, collection, key, dotOf(version.header)) ?? [];
+  setHistory(draft, version.header, [...same, id]);
   if (same.length > 0 && evidence.get(draft, collection, author) === null)
     evidence.set(draft, [versions.get(draft, collection, same[0]!)!.version, version], collection, author);
 }
@@ -142,5 +148,5 @@ export function remove(draft: ModuleState, collection: string, id: Hash): void {
   versions.set(draft, null, collection, id);
   updateTree(draft, collection, id, false);
   const others = history.get(draft, collection, header.key, dotOf(header))!.filter(other => other !== id);
-  history.set(draft, others.length === 0 ? null : others, collection, header.key, dotOf(header));
+  setHistory(draft, header, others.length === 0 ? null : others);
 }

@@ -44,6 +44,13 @@ export const history = entry(
     `${prefixOf('t', collection, key)}${newestFirst(time)}/${writer}`,
 );
 
+/** {@link history} again, by the mark of the session. */
+export const marked = entry(
+  ids,
+  (collection: string, key: string, mark: string, { writer, time }: Dot) =>
+    `${prefixOf('o', collection, key)}${mark}/${newestFirst(time)}/${writer}`,
+);
+
 /** The latest time of a writer that the context of any version names. */
 export const covered = entry(
   millis,

@@ -29,6 +29,8 @@ export const BYTES_PER_MS_MIN = 64;
 /** A body is a random salt and the value, so that its hash tells nothing about a value that is easy to guess. */
 export const SALT_BYTES = 32;
 export const SESSION_BYTES = 8;
+/** The beginning of a session, by which a replica finds versions. A write with a name has the hash of that there. */
+export const MARK_BYTES = 6;
 /** The entries of a context. Older ones are left out: the versions between still name them. */
 export const CONTEXT_DOTS_MAX = 32;
 /** How far a version may be dated ahead of a replica's clock. */
@@ -124,6 +126,8 @@ export const dotOf = ({ author, session, time }: Header): Dot => ({
   writer: toHex(sha256(utf8(author), session), 0, 16),
   time,
 });
+
+export const markIn = ({ session }: Header): string => toHex(session, 0, MARK_BYTES);
 
 export const isErasing = ({ erasesAt }: Header, now: Millis): boolean => erasesAt !== null && erasesAt <= now;
 

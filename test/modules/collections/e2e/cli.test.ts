@@ -6,7 +6,7 @@ import { sha256Hex } from '#crypto';
 import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
 import { openWallet } from '../../../../cli/wallet/store.ts';
 import { trustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
-import { fromUtf8 } from '../../../../ledger/types/bytes.ts';
+import { fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { collectionClient, verifyVersionProof } from '../../../../modules/collections/client/index.ts';
 import { replicaNodes } from '../../../../modules/collections/client/replica-node.ts';
@@ -203,4 +203,14 @@ it('runs the examples of the README', () => {
   expect(runModuleExamples('collections', network)).toBe(
     "org0,org1\n1.85 org0\ntrue 36\nseen pears\n{ seal: 'intact' }\n",
   );
+});
+
+it('finds a named write without reading the other versions of its key', async () => {
+  const { passphraseFile, directory, urls } = network;
+  const prices = collectionClient('prices', await openWallet(directory, 'org0', { passphraseFile }), { urls });
+  const first = unwrap(await prices.put('often', '0', { once: 'first' }));
+  for (const value of ['1', '2']) unwrap(await prices.put('often', value, { once: value }));
+  expect(unwrap(await prices.put('often', '0', { once: 'first' })).id).toBe(first.id);
+  const mark = sha256Hex(utf8('first')).slice(0, 12);
+  expect(await Array.fromAsync(prices.history('often', { mark }))).toMatchObject([{ id: first.id }]);
 });
