@@ -2,8 +2,8 @@
 import { type Command, Option } from 'commander';
 import { bareToken } from '../../client/rpc/node-url.ts';
 import type { TlsFiles } from '../../node/rpc/auth/tls.ts';
-import { faultLine, faultOf, usageError } from '../fault.ts';
-import type { Output } from '../output/output.ts';
+import { usageError } from '../fault.ts';
+import { type Output, warningOn } from '../output/output.ts';
 import { followExtraAuthorities } from './extra-authorities.ts';
 
 export interface Credentials {
@@ -47,8 +47,7 @@ export function tlsPathsOf({ tlsCa, tlsClientCert, tlsClientKey }: Credentials):
 
 /** Makes `fetch` and `WebSocket` of this process use the files. A gateway outlives its certificate, so it follows them. */
 async function applyTls({ output, ...credentials }: Credentials & { readonly output: Output }): Promise<void> {
-  const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
-  const watching = { signal: new AbortController().signal, onFault };
+  const watching = warningOn(output);
   followExtraAuthorities(watching);
   const paths = tlsPathsOf(credentials);
   if (!(paths.ca || paths.cert)) return;

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { followChanges, type Watching } from '../../client/follow-changes.ts';
 import { invalidFile } from '../../node/rpc/auth/files.ts';
-import { pemBlocks } from '../../node/rpc/auth/pem.ts';
+import { isCertificate, pemBlocks } from '../../node/rpc/auth/pem.ts';
 
 const VARIABLE = 'NODE_EXTRA_CA_CERTS';
 
@@ -19,7 +19,7 @@ function trust(text: string): void {
     // Node does not list the store of OpenSSL, which some builds use.
     ownAuthorities = own.length > 0 ? own : getCACertificates('system');
   }
-  const extra = pemBlocks(text).filter(pem => pem.startsWith('-----BEGIN CERTIFICATE-----'));
+  const extra = pemBlocks(text).filter(isCertificate);
   if (extra.length === 0) throw invalidFile(VARIABLE, 'the file has no certificate', 'give a PEM file');
   setDefaultCACertificates([...ownAuthorities, ...extra]);
 }

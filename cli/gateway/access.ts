@@ -7,8 +7,8 @@ import { loadConfig } from '../../node/home/config.ts';
 import { bearerToken } from '../../node/rpc/auth/bearer.ts';
 import { type Applicant, type Guard, openGuard, type Verdict } from '../../node/rpc/auth/guard.ts';
 import { checkOrigin } from '../../node/rpc/http/origin-check.ts';
-import { faultLine, faultOf, usageError } from '../fault.ts';
-import type { Output } from '../output/output.ts';
+import { usageError } from '../fault.ts';
+import { type Output, warningOn } from '../output/output.ts';
 
 export type AuthSettings = ReturnType<typeof loadConfig>;
 
@@ -33,8 +33,7 @@ export function loadAuthSettings(authHome: string, listen: AuthSettings['rpc']['
 
 /** Follows the keys, certificates and revocations in `authHome` for as long as the process runs. */
 export async function openAccess(authHome: string, settings: AuthSettings, output: Output): Promise<Access> {
-  const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
-  const guard = await openGuard(authHome, settings, { signal: new AbortController().signal, onFault });
+  const guard = await openGuard(authHome, settings, warningOn(output));
   return { host: settings.rpc.listen.host, hosts: settings.rpc.hosts, guard };
 }
 

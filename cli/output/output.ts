@@ -6,8 +6,9 @@
  */
 import { once } from 'node:events';
 import { Presets, SingleBar } from 'cli-progress';
+import type { Watching } from '../../client/follow-changes.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
-import { faultLine } from '../fault.ts';
+import { faultLine, faultOf } from '../fault.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { printableJson, printableLines } from './layout.ts';
 
@@ -102,3 +103,9 @@ export function outputTo(streams: { stdout: NodeJS.WriteStream; stderr: NodeJS.W
     },
   };
 }
+
+/** Warns of a changed file that cannot be used, by default for as long as the process runs. */
+export const warningOn = (output: Output, signal: AbortSignal = new AbortController().signal): Watching => ({
+  signal,
+  onFault: error => output.warn(faultLine(faultOf(error))),
+});

@@ -1,6 +1,7 @@
 /** Runs the export to Kafka for the command line. */
 import type { Context } from '../../cli/context.ts';
-import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
+import { usageError } from '../../cli/fault.ts';
+import { warningOn } from '../../cli/output/output.ts';
 import type { EventOptions } from '../follower/options.ts';
 import { runEventExport } from '../follower/run.ts';
 import { type AccessOptions, readAccess } from './access.ts';
@@ -21,8 +22,7 @@ export async function runExport(options: RunOptions, context: Context): Promise<
       '--topic is no name for a topic of events',
       `give up to ${TOPIC_LENGTH_MAX} of A-Z, a-z, 0-9 and ._-, without __ at the start or ${CURSOR_SUFFIX} at the end`,
     );
-  const onFault = (error: unknown): void => context.output.warn(faultLine(faultOf(error)));
-  const access = await readAccess(options, { signal: new AbortController().signal, onFault });
+  const access = await readAccess(options, warningOn(context.output));
   await runEventExport(options, context, { to: topic, anew: ANEW }, run =>
     exportToKafka(run, topic, () => connect(access, run.follower.callOptions.signal)),
   );

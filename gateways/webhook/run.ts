@@ -3,9 +3,9 @@ import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import { resolve } from 'node:path';
 import type { Context } from '../../cli/context.ts';
-import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
+import { usageError } from '../../cli/fault.ts';
 import { keepTrying } from '../../cli/ledger/keep-trying.ts';
-import type { Output } from '../../cli/output/output.ts';
+import { type Output, warningOn } from '../../cli/output/output.ts';
 import { watch } from '../../client/follow-changes.ts';
 import { parseNodeUrl, tlsNeededFault } from '../../client/rpc/node-url.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -71,11 +71,10 @@ async function followSecrets(
     const apply = (text: string): void => {
       keys = parseSecrets(text, secretFile);
     };
-    const onFault = (error: unknown): void => output.warn(faultLine(faultOf(error)));
     // The error for a missing file would show it.
     if (secretFile.startsWith('whsec_') && secretFile.length > 37)
       throw usageError('--secret-file has a secret, not a file', `put it into a file, or into ${SECRET_VARIABLE}`);
-    await watch(() => readNamedFile('--secret-file', secretFile), apply, { signal, onFault });
+    await watch(() => readNamedFile('--secret-file', secretFile), apply, warningOn(output, signal));
   } else if (variable) keys = parseSecrets(variable, SECRET_VARIABLE);
   else
     throw usageError(

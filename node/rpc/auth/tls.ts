@@ -8,7 +8,7 @@ import type { Fault } from '../../../ledger/types/errors.ts';
 import { fault } from '../../errors.ts';
 import type { Config } from '../../home/settings.ts';
 import { invalidFile, readNamedFile } from './files.ts';
-import { pemBlocks } from './pem.ts';
+import { isCertificate, pemBlocks } from './pem.ts';
 
 /** As long as a client may take for the headers of a request. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
@@ -24,8 +24,6 @@ export interface TlsFiles {
   readonly key?: string | undefined;
   readonly ca?: string | undefined;
 }
-
-const isCertificate = (pem: string): boolean => pem.startsWith('-----BEGIN CERTIFICATE-----');
 
 /** Where each file was given. */
 type TlsNames = Readonly<Record<keyof TlsFiles, string>>;
