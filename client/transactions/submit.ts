@@ -72,8 +72,8 @@ export const LEFT_MS_MIN = 100;
  * Returns a fault if there is no receipt: EXPIRED, the code with which a node refused the transaction, or
  * OUTCOME_UNKNOWN if no node reported the outcome in time. After OUTCOME_UNKNOWN the transaction may have taken effect,
  * or may still do so: submit the same transaction again rather than signing a new one. After any other fault it never
- * takes effect. If nodes accept it and then drop it for the budget, OUTCOME_UNKNOWN comes at once, with OVER_BUDGET as
- * `data.lastError`.
+ * takes effect. If nodes accept it and then drop it, OUTCOME_UNKNOWN comes at once, with OVER_BUDGET or
+ * QUORUM_AWAY as `data.lastError`.
  */
 export async function submitUntilFinal(
   rpc: Rpc,
@@ -143,8 +143,8 @@ export async function submitUntilFinal(
     // Once a node has accepted the transaction, the refusal of another one only shows that the two are at different
     // heights.
     if (admittedAt === null && isRefused) return mayHaveArrived ? err(unknownOutcome(id, answer.error)) : answer;
-    // This one holds on every node until the next day or a vote, so waiting would only hide it.
-    if (answer.error.code === 'OVER_BUDGET') return err(unknownOutcome(id, answer.error));
+    // These hold on every node until the next day or until somebody acts, so waiting would only hide them.
+    if (['OVER_BUDGET', 'QUORUM_AWAY'].includes(answer.error.code)) return err(unknownOutcome(id, answer.error));
     // A timeout explains less than the fault before it.
     if (lastFault === null || answer.error.code !== 'UNREACHABLE') lastFault = answer.error;
     if (!isRefused) pauseMs = PAUSE_MS;

@@ -11,7 +11,7 @@ import {
 import { nextDayAt } from '../budget/use.ts';
 import { configAfter } from '../chain-config.ts';
 import type { Millis, TransactionId } from '../types/ids.ts';
-import { summaryOf } from '../types/transaction.ts';
+import { type IdentifiedTransaction, summaryOf } from '../types/transaction.ts';
 import { type PoolContents, sweepAfter } from './contents.ts';
 import type { Waiting } from './queues.ts';
 
@@ -25,6 +25,7 @@ export function cleanUp(
   now: Millis,
   context: AdmissionContext,
   recorded: Iterable<string>,
+  isWithheld?: (transaction: IdentifiedTransaction) => boolean,
 ): TransactionId[] {
   for (const name of recorded) {
     pool.drop(name as TransactionId);
@@ -46,7 +47,11 @@ export function cleanUp(
   pool.suspects.clear();
   reviewHeld(pool, context, dropIfUnrecordable);
   // The age of the oldest transaction triggers new blocks. One that no block can record must not keep triggering them.
-  while (pool.ready.first !== null) if (!dropIfUnrecordable(pool.ready.first.member)) break;
+  while (pool.ready.first !== null) {
+    const oldest = pool.ready.first.member;
+    if (isWithheld?.(oldest.transaction)) drop(oldest);
+    else if (!dropIfUnrecordable(oldest)) break;
+  }
   return dropped;
 }
 

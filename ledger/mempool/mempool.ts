@@ -115,8 +115,15 @@ export interface Mempool extends TransactionSource {
   /**
    * Call this with {@link recordedNames} of a block that has become final. Drops its transactions and those that have
    * expired, and releases those that were held back. Returns the ids that were dropped without being recorded.
+   * `isWithheld`: no proposer would take the transaction, although it is valid.
    */
-  onBlockFinal(now: Millis, context: AdmissionContext, recorded: Iterable<string>): TransactionId[];
+  onBlockFinal(
+    now: Millis,
+    context: AdmissionContext,
+    recorded: Iterable<string>,
+    isWithheld?: (transaction: IdentifiedTransaction) => boolean,
+  ): TransactionId[];
+  drop(id: TransactionId): void;
   /** Returns since when the oldest transaction that could go into a block has waited; null if there is none. */
   oldestWaitingSince(): Millis | null;
 }
@@ -251,7 +258,8 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       if (isValid) waiting.isVerified = true;
       else pool.drop(id);
     },
-    onBlockFinal: (now, context, recorded) => cleanUp(rules, pool, now, context, recorded),
+    onBlockFinal: (...args) => cleanUp(rules, pool, ...args),
+    drop: id => pool.drop(id),
     oldestWaitingSince: () => pool.ready.first?.member.since ?? null,
     selectTransactions: offer => selectFrom(pool, offer),
   };

@@ -2,6 +2,7 @@
 import type { Status } from '../../consensus/core.ts';
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import type { QuorumGuard } from '../changes/quorum-guard.ts';
 import type { UplinkCapacity } from '../intake/pacer.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { Network } from '../network/network.ts';
@@ -16,6 +17,7 @@ export interface Agreement {
   /** null if the engine makes no certificates. */
   readonly readIndex: ReadIndex | null;
   readonly pauses: Pauses;
+  readonly quorumGuard: QuorumGuard;
   /** null unless this node is one of a standby pair. */
   readonly standby: Standby | null;
   /** The status of the consensus engine. A validator whose signer does not sign is not `voting`. */

@@ -8,6 +8,7 @@ import { type Mempool, recordedNames } from '../../ledger/mempool/mempool.ts';
 import { reinjectTransactions } from '../../ledger/mempool/reorg.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
 import type { BlockId, Height, Millis } from '../../ledger/types/ids.ts';
+import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
 import type { Store } from '../storage/store.ts';
@@ -18,6 +19,8 @@ export interface FinalityPorts {
   readonly pool: Mempool;
   readonly finalityWaiters: FinalityWaiters;
   now(): Millis;
+  /** See `Mempool.onBlockFinal`. */
+  isWithheld(transaction: IdentifiedTransaction): boolean;
   /**
    * If genesis.json names the next block as a succession block, executes it and returns its certificate. Such a block
    * is final without a decision of the engine. null otherwise.
@@ -45,7 +48,7 @@ export function createFinality({ chain, store, pool, finalityWaiters, now, ...po
   function notify(final: FinalBlock): void {
     const { header, transactions } = final.block;
     const context = createAdmissionContext(chain.final, header.time + 1);
-    const dropped = pool.onBlockFinal(now(), context, recordedNames(chain.rules, transactions));
+    const dropped = pool.onBlockFinal(now(), context, recordedNames(chain.rules, transactions), ports.isWithheld);
     finalityWaiters.notifyFinal(header.height, final.receipts, dropped);
     ports.finalised(final);
   }

@@ -22,11 +22,11 @@ import type { IdentifiedTransaction, Operation } from '../../ledger/types/transa
 import { totalPower } from '../../ledger/types/validator.ts';
 import { fault } from '../errors.ts';
 import type { Intake } from '../intake/intake.ts';
-import type { Admission } from '../intake/outcomes.ts';
 import type { Submitter } from '../rpc/ports.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 import { OBSTACLE_HINTS } from './obstacles.ts';
 import { type Poll, type Polling, SILENT } from './poll.ts';
+import { guardSubmissions } from './submissions.ts';
 
 export interface VoteGuardPorts extends Pick<Polling, 'poll'>, Pick<Intake, 'check'>, Pick<Submitter, 'submit'> {
   readonly chain: Pick<Chain, 'final' | 'rules'>;
@@ -39,8 +39,6 @@ export interface VoteGuardPorts extends Pick<Polling, 'poll'>, Pick<Intake, 'che
 type Batch = Map<TransactionId, IdentifiedTransaction>;
 
 const KIND = /validators\.(propose|vote)/;
-const mayVote = (bytes: Bytes): boolean =>
-  KIND.test(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1'));
 
 function notReady({ needed, validators }: Poll): Fault | null {
   const ready = totalPower(validators.filter(({ obstacle }) => obstacle === null));
@@ -108,27 +106,20 @@ export function guardVotes(ports: VoteGuardPorts): Submitter['submit'] {
     if (!checked.ok) return checked.error.code === 'BUSY' ? checked.error : null;
     const transaction = checked.value;
     batch.set(transaction.id, transaction);
+    const member = voterOf(transaction);
+    if (member === null) return null;
     for (const operation of transaction.body.operations) {
-      const member = voterOf(transaction);
-      const refusal = member === null ? null : await refusalOf(operation, member, batch);
+      const refusal = await refusalOf(operation, member, batch);
       // Another node may have admitted it meanwhile.
       if (refusal !== null && voterOf(transaction) !== null) return refusal;
     }
     return null;
   }
 
-  async function submitGuarded(transactions: readonly Bytes[], caller: CallerId): Promise<readonly Admission[]> {
+  const guarded = guardSubmissions(submit, KIND, () => {
     const batch: Batch = new Map();
-    const refusals: (Fault | null)[] = [];
-    for (const bytes of transactions)
-      refusals.push(mayVote(bytes) ? await refusalOfTransaction(bytes, caller, batch) : null);
-    const others = transactions.filter((_, i) => refusals[i] === null);
-    const admissions = (others.length === 0 ? [] : await submit(others, caller)).values();
-    return refusals.map(refusal => (refusal === null ? admissions.next().value! : { type: 'refused', fault: refusal }));
-  }
-
+    return (bytes, caller) => refusalOfTransaction(bytes, caller, batch);
+  });
   return (transactions, caller) =>
-    chain.final.rulesVersion < READINESS_DECLARED && transactions.some(mayVote)
-      ? submitGuarded(transactions, caller)
-      : submit(transactions, caller);
+    (chain.final.rulesVersion < READINESS_DECLARED ? guarded : submit)(transactions, caller);
 }

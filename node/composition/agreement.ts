@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { publicKeyOf } from '#crypto';
 import { powerOf } from '../../consensus/quorum.ts';
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
 import { type CertificateRule, quorumForEngine } from '../../ledger/types/certificate.ts';
@@ -25,6 +26,7 @@ import { createPerformer } from '../agreement/perform.ts';
 import type { AgreementPorts } from '../agreement/ports.ts';
 import { configOf, otherValidators } from '../agreement/registered-validators.ts';
 import { capacityOfValidators, trackAbsent } from '../agreement/validator-capacity.ts';
+import { createQuorumGuard, type QuorumGuard, type RunningNode } from '../changes/quorum-guard.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
 import type { Network } from '../network/network.ts';
 import { createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
@@ -63,6 +65,9 @@ const setUpReadIndex = (rule: CertificateRule, { chain, engine, network, claimHe
     },
   });
 
+const validatorsOfPeers = (network: Pick<Network, 'peers'>): RunningNode[] =>
+  network.peers().map(({ key, hello }) => ({ key, validator: hello.validator?.key ?? null }));
+
 const setUpPauseWatch = (
   { home, chain, inForce, clock }: AgreementPorts,
   network: Pick<Network, 'peers' | 'request'>,
@@ -77,7 +82,7 @@ const setUpPauseWatch = (
     }),
     // The other node of a pair may have taken over.
     self: home.config.validator.standby ? null : (home.validator?.self ?? null),
-    peers: () => network.peers().map(({ key, hello }) => ({ key, validator: hello.validator?.key ?? null })),
+    peers: () => validatorsOfPeers(network),
     async askHeight(peer) {
       const bytes = await askOnce(network.request, peer, { type: 'height' }, READ_TIMEOUT_MS);
       const answer = bytes && decode(heightCodec, bytes);
@@ -100,7 +105,8 @@ function setUpProposer(
     peers,
     sync,
     timer,
-  }: { engine: Engine; held: HeldBlocks; peers: Peers; sync: Syncing; timer: BlockTimer },
+    quorumGuard,
+  }: { engine: Engine; held: HeldBlocks; peers: Peers; sync: Syncing; timer: BlockTimer; quorumGuard: QuorumGuard },
 ): { miner: Miner; builder: Builder } {
   const { home, inForce, chain, cache, pool, verifier, log, fatal } = ports;
   const { params, rule } = inForce;
@@ -128,6 +134,7 @@ function setUpProposer(
     verifier,
     miner,
     budget,
+    quorumGuard,
     log,
     now: ports.clock.now,
     post,
@@ -172,12 +179,19 @@ function createParts(ports: AgreementPorts) {
     pauses: () => pauses,
   });
   const { network, outages } = peers;
+  const self = { key: publicKeyOf(home.nodeKey), validator: home.validator?.self ?? null };
+  const quorumGuard = createQuorumGuard({
+    chain,
+    running: () => [self, ...validatorsOfPeers(network)],
+    now: clock.now,
+  });
   const finality = createFinality({
     chain,
     store,
     pool,
     finalityWaiters,
     now,
+    isWithheld: quorumGuard.wouldStop,
     certified,
     applied,
     finalised,
@@ -200,7 +214,7 @@ function createParts(ports: AgreementPorts) {
   });
   const readIndex = rule && setUpReadIndex(rule, { chain, engine, network, claimHeight: sync.claimHeight });
   const pauses: PauseWatch = setUpPauseWatch(ports, network, sync.claimHeight);
-  const { miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer });
+  const { miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer, quorumGuard });
   const complete = createBlockCompletion({ request: network.request, held, compacts, incoming, fatal });
   const blocks = { held, compacts, complete };
   const performer = createPerformer(ports, { engine, blocks, peers, sync, finality, builder, timer });
@@ -244,12 +258,12 @@ function createParts(ports: AgreementPorts) {
     pauses.finalised();
   }
 
-  return { engine, peers, sync, incoming, miner, pendingWork, readIndex, pauses };
+  return { engine, peers, sync, incoming, miner, pendingWork, readIndex, pauses, quorumGuard };
 }
 
 export function createAgreement(ports: AgreementPorts): Agreement {
   const { home, inForce, chain, fatal } = ports;
-  const { engine, peers, sync, incoming, miner, pendingWork, readIndex, pauses } = createParts(ports);
+  const { engine, peers, sync, incoming, miner, pendingWork, readIndex, pauses, quorumGuard } = createParts(ports);
   const { network, membership, clockSync } = peers;
   const { networkHeight, forkDetector } = sync;
   const absent = trackAbsent(engine.missing, inForce.params, () => performance.now());
@@ -259,6 +273,7 @@ export function createAgreement(ports: AgreementPorts): Agreement {
     membership,
     readIndex,
     pauses,
+    quorumGuard,
     standby: engine.standby,
     status: engine.status,
     now: engine.now,

@@ -3,6 +3,7 @@
 import { createDeclarer } from '../changes/declarer.ts';
 import { Obstacles } from '../changes/obstacles.ts';
 import { createPolling, type Polling } from '../changes/poll.ts';
+import { guardQuorum } from '../changes/quorum-guard.ts';
 import { guardVotes } from '../changes/vote-guard.ts';
 import { nextBlockTime } from '../clock.ts';
 import type { MethodPorts } from '../rpc/methods/methods.ts';
@@ -15,7 +16,7 @@ const SERVICE = 'validators';
 /** No block tells a node that its operator has installed a bundle. */
 const LOOK_AGAIN_MS = 1_000;
 
-/** Starts that as a service, and returns the ports of the API with votes guarded. */
+/** Starts that as a service, and returns the ports of the API with submissions guarded. */
 export function startChanges(context: Context, ledger: Ledger, consensus: Consensus, ports: MethodPorts): MethodPorts {
   const { home, modules, scheduler, log } = context;
   const { chain, state } = ledger;
@@ -90,7 +91,7 @@ export function startChanges(context: Context, ledger: Ledger, consensus: Consen
     poll: polling.poll,
     waiting: pool.get,
     check: (bytes, caller) => intake.check(bytes, caller),
-    submit: ports.submitter.submit,
+    submit: guardQuorum(chain, agreement.quorumGuard, ports.submitter),
   });
   return { ...ports, submitter: { ...ports.submitter, submit } };
 }

@@ -6,6 +6,7 @@
  */
 
 import type { Effect, Event, JobId, Params } from '../../consensus/core.ts';
+import type { BlockState } from '../../ledger/block-state.ts';
 import {
   type BuildRequest,
   type BuiltBlock,
@@ -13,11 +14,12 @@ import {
   sourceOf,
   type TransactionSource,
 } from '../../ledger/build.ts';
-import type { Chain } from '../../ledger/chain.ts';
+import type { Candidate, Chain } from '../../ledger/chain.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { BlockId, Millis } from '../../ledger/types/ids.ts';
+import { mayStop, type QuorumGuard } from '../changes/quorum-guard.ts';
 import { nextBlockTime } from '../clock.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
 import type { Log } from '../log/log.ts';
@@ -57,6 +59,7 @@ export interface BuilderPorts {
   readonly verifier: Verifier;
   readonly miner: Miner;
   readonly budget: BuildBudget;
+  readonly quorumGuard: Pick<QuorumGuard, 'firstStopping'>;
   readonly log: Log;
   /** The network clock. */
   now(): Millis;
@@ -113,13 +116,13 @@ export function createBuilder(ports: BuilderPorts): Builder {
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);
     const request = { parent, time, proposer: signer.self, seal };
-    runInSlices<Pick<BuiltBlock, 'block'> | null>({
+    runInSlices<BuiltBlock | Candidate | null>({
       // Mining changes the block's id, so the chain must not keep the block as a candidate before that.
       steps: work ? buildBlock(chain.rules, parentState, source, request) : chain.buildInSteps(source, request),
       isWanted: () => pending.has(job) && !ports.isStopped(),
       onDone(built, durationMs) {
-        if (built === null) return answerBuilt(job, null);
-        const { block } = built;
+        const block = built && keepingQuorum(built, parentState, request);
+        if (block === null) return answerBuilt(job, null);
         // A miner must not wait: its pool keeps what is not final yet, and its job may be renewed before `emptyFrom`.
         if (!work && since < emptyFrom && block.transactions.length === 0 && pool.oldestWaitingSince() !== null)
           return retry(effect, emptyFrom, mayFindMore);
@@ -132,6 +135,20 @@ export function createBuilder(ports: BuilderPorts): Builder {
         else answerBuilt(job, block);
       },
     }).catch(ports.fatal);
+  }
+
+  /** Drops a transaction that would stop the network. Later ones of its sort wait, as their results may differ now. */
+  function keepingQuorum(
+    built: BuiltBlock | Candidate,
+    parent: BlockState,
+    request: BuildRequest,
+  ): IdentifiedBlock | null {
+    const { block } = built;
+    const at = ports.quorumGuard.firstStopping(parent, 'executed' in built ? built.executed.receipts : built.receipts);
+    if (at < 0) return block;
+    pool.drop(block.transactions[at]!.id);
+    const others = block.transactions.filter((transaction, i) => i < at || !mayStop(transaction));
+    return chain.build(sourceOf(others), request)?.block ?? null;
   }
 
   /** Builds again at `emptyFrom`, or as soon as another attempt may find transactions. */

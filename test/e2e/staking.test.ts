@@ -1,4 +1,9 @@
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { publicKeyOf } from '#crypto';
+import { plannedAddress } from '../../cli/network/plan.ts';
+import { stopNode } from '../../cli/network/process.ts';
+import { sendTransaction } from '../../client/transactions/send.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import {
   createTransactionBody,
@@ -11,13 +16,17 @@ import { leaderOf } from '../../consensus/pos/leader.ts';
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
+import { addNode } from '../../ledger/system/members/add-node.ts';
+import { removeNode } from '../../ledger/system/members/remove-node.ts';
 import { bond } from '../../ledger/system/staking/bond.ts';
 import { slash } from '../../ledger/system/staking/slash.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
-import type { ValidatorSet } from '../../ledger/types/validator.ts';
-import { type Sender, TOKEN } from '../support/funded-network.ts';
+import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
+import { loadKey } from '../../node/home/keys.ts';
+import { newKey, type Sender, TOKEN } from '../support/funded-network.ts';
+import { eventually } from '../support/wait-until.ts';
 import { equivocationOf } from './equivocation.ts';
 import { expectVerified } from './kill.ts';
 import {
@@ -87,4 +96,38 @@ it('power follows the stake: a bond raises it, and evidence of equivocation remo
   }
   await stopAll(network);
   await expectVerified(nodes[0]!.home, chain);
+});
+
+it('does not let bonds or the removal of a node take the quorum from the validators that run', async context => {
+  const key = newKey();
+  const account = { keys: [publicKeyOf(key)], roles: ['submit', 'manage'] };
+  const manager = { key, address: plannedAddress(account) };
+  const plan = { senders: 2, engine: 'pos', staking: STAKING, moreAccounts: [[], [account]] };
+  const network = await startTestNetwork(context, plan);
+  const [first, second, third, absent] = network.nodes;
+  const [alice, bob] = network.senders;
+  await eventually('all are connected', async () => {
+    const peers = await Promise.all([first, second, third].map(node => callNode(node, 'node_getPeers', {})));
+    return peers.every(({ items }) => items.length === 3);
+  });
+  await stopNode(absent.home);
+  const bonding = (amount: bigint) => operationOf(bond, { validator: parsePublicKey(absent.validatorKey)!, amount });
+
+  // 30 of 40 run. That is a quorum of 44, but not of 48.
+  expect(await sendTransaction(first.rpc, alice, [bonding(800n)])).toMatchObject({ error: { code: 'QUORUM_AWAY' } });
+  const atOnce = await Promise.all([
+    sendTransaction(first.rpc, alice, [bonding(400n)]),
+    sendTransaction(second.rpc, bob, [bonding(400n)]),
+  ]);
+  const outcomes = atOnce.map(sent =>
+    sent.ok ? sent.value.succeeded : (sent.error.data?.lastError ?? sent.error.code),
+  );
+  expect(outcomes.sort()).toEqual(['QUORUM_AWAY', true]);
+
+  const spare = { key: publicKeyOf(newKey()), name: 'spare', member: 'org1', role: 'validator' };
+  await record(network, manager, operationOf(addNode, spare));
+  const removing = operationOf(removeNode, { key: publicKeyOf(loadKey(join(second.home, 'keys', 'node.key'))) });
+  expect(await sendTransaction(first.rpc, manager, [removing])).toMatchObject({ error: { code: 'QUORUM_AWAY' } });
+  await record(network, manager, operationOf(removeNode, { key: spare.key }));
+  expect(totalPower(await validatorSetOf(first))).toBe(44);
 });

@@ -7,7 +7,8 @@ export type PerformerPorts = Partial<BuilderPorts & PendingBlocks & Pick<Agreeme
 
 /** A performer without peers, from just the parts that a test needs. */
 export function performerOf(ports: PerformerPorts): Performer<unknown> {
-  const builder = createBuilder({ rule: ports.module?.spec.certificate, ...ports } as BuilderPorts);
+  const quorumGuard = { firstStopping: () => -1 };
+  const builder = createBuilder({ rule: ports.module?.spec.certificate, quorumGuard, ...ports } as BuilderPorts);
   const parts = { engine: ports, blocks: ports, timer: ports, peers: {}, sync: {}, builder };
   return createPerformer(ports as AgreementPorts, parts as PerformParts<unknown>);
 }

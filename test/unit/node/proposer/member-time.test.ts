@@ -74,6 +74,7 @@ function builder(params = { ...ENGINE_PARAMS_DEFAULT, viewTimeoutMs: 60_000 }) {
     pool,
     held,
     miner: createMiner(),
+    quorumGuard: { firstStopping: () => -1 },
     params,
     budget: createBuildBudget({ params: { viewTimeoutMs: 1_000 }, roundTripMs: () => 0, measureLag: async () => 0 }),
     signer: { self: key(100) },
