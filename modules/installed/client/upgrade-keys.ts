@@ -1,111 +1,128 @@
 /**
- * Whether the next version of a module finds the keys that an entry has stored. The state does not have the parts that
- * a key was made of, so they are read out of the key, and count only if the running version makes that key of them.
+ * Whether the next version of a module makes the same keys. No trial can show that, as the state lacks the parts that a
+ * key was made of. So the code must stay the same: each key function, and all that it refers to.
  */
-import type { JsonValue } from '../../../ledger/types/json-value.ts';
+import type { CallExpression, Identifier, Program } from 'acorn';
+import { CONTRACT, readBundle } from '../bundle/format.ts';
+import { type Parsed, parseFile } from '../realm/parse.ts';
+import { type AnyNode, declaredBy, isFunction, lineOf, nodesOf } from '../realm/syntax.ts';
 
-/** The key that a version makes of these parts; null if its function fails. */
-export type KeyFunction = (parts: readonly unknown[]) => JsonValue | null;
+interface Code {
+  readonly file: Parsed;
+  readonly node: AnyNode;
+}
 
-type Spelling = (part: string) => string;
+interface Call extends Code {
+  readonly node: CallExpression;
+  /** The definition that contains it. */
+  readonly within: Code;
+}
 
-/** A key function can drop or change what a caller writes. These undo the usual ways. */
-const SPELLINGS: readonly Spelling[] = [
-  part => part.toLowerCase(),
-  part => part.toUpperCase(),
-  part => ` ${part} `,
-  part => `0${part}`,
-  part => part.replace(/^0+/, ''),
-  part => `${part}0`,
-  ...[...' -_.:/'].flatMap((mark): Spelling[] => [
-    part => part.slice(0, 1) + mark + part.slice(1),
-    part => part.replace(/[^\da-z]/gi, mark),
-  ]),
-];
-/** So many keys of an entry get all spellings. The others get those that have led to one of these keys. */
-const SPELLED_KEYS = 64;
+const LAYOUT: readonly string[] = ['start', 'end', 'raw', 'shorthand'];
 
-const PRINTABLE = String.fromCharCode(...Array.from({ length: 95 }, (_, i) => 32 + i));
-/** For keys that do not show their parts, such as hashes. */
-const PROBES: readonly unknown[] = [
-  ...[PRINTABLE, ' Größe-1 ', '0047', 'ab'.repeat(32), 'Ab1'.repeat(150), 7, 4711, 7n, 4711n],
-  ...[Uint8Array.of(7), Uint8Array.of(0, 171, 255)],
-];
+const declaredIn = (node: AnyNode): string[] => nodesOf(node).flatMap(declaredBy);
 
-const NUMBER = /^\d{1,78}$/;
-const HEX = /^(?:[\da-f]{2})+$/;
-const PLACE = /<([^>]*)>/g;
+const mentions = (node: AnyNode, name: string): boolean =>
+  nodesOf(node).some(each => each.type === 'Identifier' && each.name === name);
 
-/** The values of other types that these texts can stand for. */
-const typingsOf = (parts: readonly string[]): unknown[][] => [
-  [...parts],
-  ...[Number, BigInt].flatMap(convert =>
-    parts.some(part => NUMBER.test(part)) ? [parts.map(part => (NUMBER.test(part) ? convert(part) : part))] : [],
-  ),
-  ...(parts.some(part => HEX.test(part))
-    ? [parts.map(part => (HEX.test(part) ? Uint8Array.fromHex(part) : part))]
-    : []),
-];
+/** The statements of a file, with each variable by itself. */
+const definitionsIn = (file: Parsed): Code[] =>
+  (file.program as Program).body
+    .map(node => (node.type === 'ExportNamedDeclaration' ? (node.declaration ?? node) : node))
+    .flatMap((node): AnyNode[] => (node.type === 'VariableDeclaration' ? node.declarations : [node]))
+    .map(node => ({ file, node }));
 
-/** Returns a function that says why the next version would not find a key of the form, or null. */
-export function createKeyCheck(form: string, before: KeyFunction, now: KeyFunction): (key: string) => string | null {
-  const names = form
-    .matchAll(PLACE)
-    .map(match => match[1]!)
-    .toArray();
-  const literals = form.split(/<[^>]*>/);
-  const pattern = new RegExp(`^${literals.map(RegExp.escape).join('(.*?)')}$`, 's');
-  const fruitful = new Set<Spelling>();
-  let count = 0;
-  let probed: string | null | undefined;
+function defines({ node }: Code, name: string): boolean {
+  if (node.type === 'FunctionDeclaration') return node.id?.name === name;
+  if (node.type === 'VariableDeclarator') return declaredBy(node).includes(name);
+  // Any other statement may change the value.
+  return !/^(Import|Export)/.test(node.type) && mentions(node, name) && !declaredIn(node).includes(name);
+}
 
-  /** A function can take its parts one by one, or as the fields of an object. */
-  const passingsOf = (parts: readonly unknown[]): (readonly unknown[])[] => [
-    parts,
-    [Object.fromEntries(names.map((name, i) => [name, parts[i]]))],
-  ];
+/** Returns the key functions of a bundle by their code, without layout and the names of variables. */
+function keyFunctionsOf(bundle: string): Map<string, Code> {
+  const definitions = readBundle(bundle).map(parseFile).flatMap(definitionsIn);
+  const calls = definitions.flatMap(within =>
+    nodesOf(within.node).flatMap((node): Call[] =>
+      node.type === 'CallExpression' ? [{ ...within, node, within }] : [],
+    ),
+  );
 
-  /** The type of a part is not known, so it is enough that the next version takes one of them. */
-  function problemWith(key: JsonValue, inputs: readonly (readonly unknown[])[]): string | null {
-    const found = inputs.map(now).filter(each => each !== null);
-    const other = found.find(each => each !== key);
-    if (found.length > 0 && other === undefined) return null;
-    const change = other === undefined ? `"${key}" cannot be made any more` : `"${key}" to "${other}"`;
-    return `the keys of ${form} change, ${change}, so its values would be lost; use a new entry beside it`;
+  /** What the realm provides is known by its name. */
+  function resolve(file: Parsed, name: string): readonly Code[] | string {
+    for (const node of (file.program as Program).body) {
+      if (node.type !== 'ImportDeclaration') continue;
+      const specifier = node.specifiers.find(({ local }) => local.name === name);
+      if (specifier === undefined) continue;
+      const imported = specifier.type === 'ImportSpecifier' ? (specifier.imported as Identifier).name : '*';
+      if (node.source.value === CONTRACT) return imported;
+      const named = definitions.filter(each => defines(each, imported));
+      return named.length > 0 ? named : definitions.filter(each => each.file !== file);
+    }
+    const own = definitions.filter(each => each.file === file && defines(each, name));
+    return own.length > 0 ? own : name;
   }
 
-  function probe(): string | null {
-    const inputs = PROBES.flatMap(part => passingsOf(Array(Math.max(names.length, 4)).fill(part)));
-    const byKey = Map.groupBy(inputs, before);
-    byKey.delete(null);
-    if (byKey.size < 2)
-      return `the keys of ${form} cannot be tried, as they do not show their parts; if their function is the same, give --anyway`;
-    const comparable = [...byKey].filter(([, same]) => same.some(input => now(input) !== null));
-    const problems = (comparable.length < 2 ? [...byKey] : comparable).map(([key, same]) => problemWith(key, same));
-    return problems.find(problem => problem !== null) ?? null;
+  function textOf(roots: readonly Code[]): string {
+    const reached = [...roots];
+    const placeOf = (code: Code): number => (reached.includes(code) ? reached.indexOf(code) : reached.push(code) - 1);
+    let text = '';
+    for (const { file, node } of reached) {
+      const own = declaredIn(node);
+      text += JSON.stringify(node, function (this: { readonly computed?: boolean }, field, value) {
+        if (LAYOUT.includes(field)) return undefined;
+        if (typeof value === 'bigint') return String(value);
+        if (value?.type !== 'Identifier' || (/^(key|property)$/.test(field) && !this.computed)) return value;
+        if (own.includes(value.name)) return own.indexOf(value.name);
+        const found = resolve(file, value.name);
+        return typeof found === 'string' ? found : found.map(placeOf);
+      });
+    }
+    return text;
   }
 
-  return key => {
-    const inputsOf = (parts: readonly string[]) =>
-      typingsOf(parts)
-        .flatMap(passingsOf)
-        .filter(input => before(input) === key);
-    const splits = [pattern.exec(key)?.slice(1) ?? [], key.slice(literals[0]!.length).split('/')];
-    const spellings = count++ < SPELLED_KEYS ? SPELLINGS : [...fruitful];
-    let isTried = false;
-    for (const parts of splits[0]!.length === splits[1]!.length ? splits.slice(0, 1) : splits)
-      for (const spelling of [null, ...spellings]) {
-        const spelled = spelling === null ? parts : parts.map(spelling);
-        if (spelling !== null && String(spelled) === String(parts)) continue;
-        const inputs = inputsOf(spelled);
-        if (inputs.length === 0) continue;
-        isTried = true;
-        if (spelling !== null) fruitful.add(spelling);
-        const problem = problemWith(key, inputs);
-        if (problem !== null) return problem;
-      }
-    if (isTried) return null;
-    if (probed === undefined) probed = probe();
-    return probed;
-  };
+  function calleeOf({ file, node: { callee } }: Call): readonly Code[] | string {
+    if (callee.type === 'Identifier') return resolve(file, callee.name);
+    return callee.type === 'MemberExpression' ? ((callee.property as Identifier).name ?? '') : '';
+  }
+
+  /** In a function that makes entries, the code can use its variables. Then each call of that is a key function. */
+  function textsOf(roots: readonly Code[], within: Code): string[] {
+    const { node } = roots.at(-1)!;
+    const maker = nodesOf(within.node).find(
+      each => isFunction(each) && each.start < node.start && node.end <= each.end,
+    );
+    const isCaptured = (name: string): boolean => mentions(node, name) && !declaredIn(node).includes(name);
+    if (maker === undefined || roots.includes(within) || !declaredIn(maker).some(isCaptured)) return [textOf(roots)];
+    const users = calls.filter(call => [calleeOf(call)].flat().includes(within));
+    if (users.length === 0) return [textOf([...roots, within])];
+    return users.flatMap(call => textsOf([...roots, within, call], call.within));
+  }
+
+  return new Map(
+    calls.flatMap(call => {
+      const node = call.node.arguments[1];
+      const callee = calleeOf(call);
+      if ((callee !== 'entry' && callee !== 'listedEntry') || node === undefined) return [];
+      // The examples of a version have the only key of a function without parameters.
+      if (isFunction(node) && node.params.length === 0) return [];
+      const code = { file: call.file, node };
+      return textsOf([code], call.within).map(text => [text, code] as const);
+    }),
+  );
+}
+
+/** Returns null if the next bundle has all key functions of the running one. */
+export function keysProblem(running: string, next: string): string | null {
+  const kept = keyFunctionsOf(next);
+  const [, lost] =
+    keyFunctionsOf(running)
+      .entries()
+      .find(([text]) => !kept.has(text)) ?? [];
+  if (lost === undefined) return null;
+  const place = `${lost.file.path}:${lineOf(lost.file.source, lost.node)}`;
+  return (
+    `the key function at ${place} of the running version, or code that it uses, has changed, so stored values could ` +
+    'be lost; leave it as it was, and use a new entry beside it'
+  );
 }

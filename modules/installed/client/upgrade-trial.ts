@@ -1,13 +1,13 @@
-/** Tries the next version of a module on each key and value that is stored. */
+/** Tries the next version of a module on each value that is stored. */
 import { binaryStoredValue } from '../../../ledger/module/installed.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
-import type { JsonValue } from '../../../ledger/types/json-value.ts';
 import { type DeclaredEntry, type Example, hasForm } from '../rules/declarations.ts';
 import { exampleProblem, type Next, successorOf, upgradeProblem } from './upgrade.ts';
-import { createKeyCheck, type KeyFunction } from './upgrade-keys.ts';
+import { keysProblem } from './upgrade-keys.ts';
 
 export interface Version extends Next {
+  readonly bundle: string;
   examples(): readonly Example[];
 }
 
@@ -20,18 +20,9 @@ export interface Trial {
 /** The ledger's own keys below the name of a module. */
 const BOOKKEEPING = /^[a-z]+\/\./;
 
-const keyFunctionOf =
-  ({ attempt }: Version, { key }: DeclaredEntry): KeyFunction =>
-  parts => {
-    const made = attempt(key, null, parts as JsonValue);
-    return made.ok ? made.value : null;
-  };
-
 function entryTrial(running: Version, next: Version, before: DeclaredEntry): Trial['problemOf'] {
   const now = successorOf(before, next)!;
-  const keyProblem = createKeyCheck(before.key, keyFunctionOf(running, before), keyFunctionOf(next, now));
-
-  function valueProblem(key: string, bytes: Bytes): string | null {
+  return (key, bytes) => {
     let { migrations: migration, value: input } = decodeTrusted(binaryStoredValue, bytes);
     for (; migration < now.earlier.length; migration++) {
       const isNew = migration >= before.earlier.length;
@@ -43,17 +34,16 @@ function entryTrial(running: Version, next: Version, before: DeclaredEntry): Tri
       input = output.value;
     }
     return null;
-  }
-
-  return (key, value) =>
-    (before.key.includes('<') ? keyProblem(decodeURIComponent(key)) : null) ?? valueProblem(key, value);
+  };
 }
 
 /** `running` is null for a new module, and if only the name is to be checked. */
 export function createTrial(name: string, next: Version, running: Version | null): Trial {
   const problem =
     next.declarations.name === name
-      ? running && upgradeProblem({ declarations: running.declarations, examples: running.examples() }, next)
+      ? running &&
+        (upgradeProblem({ declarations: running.declarations, examples: running.examples() }, next) ??
+          keysProblem(running.bundle, next.bundle))
       : `the bundle declares the module ${next.declarations.name}`;
   if (problem !== null || running === null) return { problem, problemOf: () => null };
   const entries = running.declarations.state.map(entry => ({

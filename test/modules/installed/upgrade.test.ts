@@ -3,8 +3,9 @@ import { expect, it } from 'vitest';
 import { json, ledgerWith, load } from './fixtures.ts';
 
 /** `parts` are what its operation passes to the entry for an `id`. */
-const vault = ({ key, form = '<id>', parts = 'id', type = 'uint()', migrations = '' }) => `
-const deposits = entry(${type}, ${key});
+const vault = ({ key, form = '<id>', parts = 'id', type = 'uint()', migrations = '', helpers = '', made }) => `
+${helpers}
+const deposits = ${made ?? `entry(${type}, ${key})`};
 ledgerModule({
   name: 'vault',
   state: { 'vault/d/${form}': { entry: deposits, migrations: [${migrations}] } },
@@ -36,6 +37,25 @@ it.each([
   ['drops a character', keyed('id'), keyed("id.replaceAll('-', '')"), { ...many, 'Z-1': 1 }],
   ['no longer drops one', keyed("id.replaceAll('-', '')"), keyed('id'), { 'PO-4711': 1 }],
   ['cuts it off', keyed('id'), keyed('String(id).slice(0, 8)'), { 'long enough': 1 }],
+  ['cuts off less', keyed('id.slice(0, 16)'), keyed('id.slice(0, 32)'), { 'PO-2027-HAMBURG-004711': 1 }],
+  [
+    'uses a constant that has changed',
+    { ...keyed('cut(id)'), helpers: 'const MAX = 16; function cut(text) { return text.slice(0, MAX); }' },
+    { helpers: 'const MAX = 32; function cut(text) { return text.slice(0, MAX); }' },
+    { a: 1 },
+  ],
+  [
+    'uses a table that is filled otherwise',
+    { ...keyed('(names.get(id) ?? id)'), helpers: "const names = new Map(); names.set('Köln', 'Cologne');" },
+    { helpers: "const names = new Map(); names.set('Köln', 'Koeln');" },
+    { Köln: 1 },
+  ],
+  [
+    'is made with another argument',
+    { helpers: `const counts = max => entry(uint(), ${keyed('id.slice(0, max)').key});`, made: 'counts(16)' },
+    { made: 'counts(32)' },
+    { a: 1 },
+  ],
   ['replaces what is not ASCII', keyed('id'), keyed("id.replaceAll('ö', 'oe')"), { Größe: 1 }],
   ['hashes another text', hashed('id'), hashed("id.replaceAll('-', '')"), { 'PO-4711': 1 }],
   [
@@ -57,18 +77,14 @@ it.each([
     { 'PO-1': 1 },
   ],
 ])('an upgrade is refused if its key function %s', (_, before, after, stored) => {
-  expect(problemOf(before, after, stored)).toContain('its values would be lost');
+  expect(problemOf(before, after, stored)).toMatch(/values (w|c)ould be lost/);
   expect(problemOf(before, {}, stored)).toBeNull();
 });
 
-it('an upgrade may write a key function otherwise, or change it where no key is stored', () => {
-  expect(problemOf(keyed('id'), { key: `name => \`vault/d/\${name}\`` }, { 'PO-4711': 1, 7: 1 })).toBeNull();
-  expect(problemOf(keyed('id'), keyed("id.replaceAll('-', '')"), { PO4711: 1 })).toBeNull();
-});
-
-it('an upgrade is refused if nothing shows what its keys are made of', () => {
-  const before = { ...keyed('sha256Hex(utf8(of.other.trim()))', 'of'), parts: '{ other: id }' };
-  expect(problemOf(before, { migrations: ' ' }, { a: 1 })).toContain('cannot be tried');
+it('an upgrade may lay a key function out otherwise, rename its variables, and change what it does not use', () => {
+  const before = { ...keyed('id.slice(0, MAX)'), helpers: 'const MAX = 16, id = text(10);' };
+  const key = `name /* of the order */ =>\n "vault/d/" + name.slice(0, LENGTH)`;
+  expect(problemOf(before, { key, helpers: 'const id = text(20); const LENGTH = 0x10;' }, { a: 1 })).toBeNull();
 });
 
 it('an upgrade is refused if a new migration fails on a stored value', () => {
