@@ -16,8 +16,7 @@ import type { Receipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import { nextBlockTime } from '../clock.ts';
-import type { Submitter } from '../rpc/ports.ts';
-import { guardSubmissions } from './submissions.ts';
+import type { ReceiptGuard } from './submissions.ts';
 
 const KIND = /staking\.(bond|unbond|slash)|members\.(removeNode|moveAccount)/;
 
@@ -33,13 +32,13 @@ export interface RunningNode {
 }
 
 export interface QuorumGuardPorts {
-  readonly chain: Pick<Chain, 'final' | 'rules'>;
+  readonly chain: Pick<Chain, 'final' | 'head' | 'rules'>;
   /** This node, and its peers. */
   running(): readonly RunningNode[];
   now(): Millis;
 }
 
-export interface QuorumGuard {
+export interface QuorumGuard extends ReceiptGuard {
   /** Returns the index of the first receipt after which the network would stand still, or -1. */
   firstStopping(parent: BlockState, receipts: readonly Receipt[]): number;
   /** Whether the transaction would stop the network as the first of the next block. */
@@ -76,12 +75,15 @@ export function createQuorumGuard({ chain, running, now }: QuorumGuardPorts): Qu
       for (const { kind, attributes } of receipt.events) {
         if (kind === 'staking.powerChanged') powers.set(attributes.validator!, Number(attributes.power));
         if (kind === 'members.nodeRemoved') removed.add(attributes.key!);
+        if (kind === 'members.nodeAdded' && attributes.role === 'validator') removed.delete(attributes.key!);
       }
       return canJudge && !hasQuorum();
     });
   }
 
   return {
+    kinds: () => KIND,
+    refusalOf: async receipt => (firstStopping(chain.head, [receipt]) === 0 ? QUORUM_AWAY : null),
     firstStopping,
     wouldStop(transaction) {
       if (!mayStop(transaction)) return false;
@@ -91,14 +93,3 @@ export function createQuorumGuard({ chain, running, now }: QuorumGuardPorts): Qu
     },
   };
 }
-
-/** Whatever else is wrong with a transaction is for the intake to say. */
-export const guardQuorum = (
-  chain: Pick<Chain, 'head'>,
-  guard: QuorumGuard,
-  { submit, simulate }: Pick<Submitter, 'submit' | 'simulate'>,
-): Submitter['submit'] =>
-  guardSubmissions(submit, KIND, () => async (bytes, caller) => {
-    const receipt = await simulate(bytes, caller);
-    return receipt.ok && guard.firstStopping(chain.head, [receipt.value]) === 0 ? QUORUM_AWAY : null;
-  });

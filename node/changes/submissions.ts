@@ -2,18 +2,29 @@
 
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
+import type { Receipt } from '../../ledger/types/receipt.ts';
 import type { Submitter } from '../rpc/ports.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 
 type Submit = Submitter['submit'];
 type Check = (bytes: Bytes, caller: CallerId) => Promise<Fault | null>;
 
-/** Checks those whose bytes match `kind`, in order, with one check of `createCheck` for each submission. */
-export function guardSubmissions(submit: Submit, kind: RegExp, createCheck: () => Check): Submit {
-  const matches = (bytes: Bytes): boolean =>
-    kind.test(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1'));
+/** Refuses a client's transaction for what it would do. That changes no result. */
+export interface ReceiptGuard {
+  /** Matches the kinds of the operations that it may refuse; null while there are none. Must be quick. */
+  kinds(): RegExp | null;
+  refusalOf(simulated: Receipt): Promise<Fault | null>;
+}
 
-  const submitChecked: Submit = async (transactions, caller) => {
+/** Checks those whose bytes match one of `kinds`, in order, with one check of `createCheck` for each submission. */
+export function guardSubmissions(submit: Submit, kinds: () => readonly RegExp[], createCheck: () => Check): Submit {
+  return async (transactions, caller) => {
+    const patterns = kinds();
+    function matches(bytes: Bytes): boolean {
+      const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+      return patterns.some(pattern => pattern.test(text));
+    }
+    if (patterns.length === 0 || !transactions.some(matches)) return submit(transactions, caller);
     const check = createCheck();
     const refusals: (Fault | null)[] = [];
     for (const bytes of transactions) refusals.push(matches(bytes) ? await check(bytes, caller) : null);
@@ -21,6 +32,20 @@ export function guardSubmissions(submit: Submit, kind: RegExp, createCheck: () =
     const admissions = (others.length === 0 ? [] : await submit(others, caller)).values();
     return refusals.map(refusal => (refusal === null ? admissions.next().value! : { type: 'refused', fault: refusal }));
   };
+}
 
-  return (transactions, caller) => (transactions.some(matches) ? submitChecked : submit)(transactions, caller);
+/** Whatever else is wrong with a transaction is for the intake to say. */
+export function guardReceipts(
+  { submit, simulate }: Pick<Submitter, 'submit' | 'simulate'>,
+  guards: () => readonly ReceiptGuard[],
+): Submit {
+  const check: Check = async (bytes, caller) => {
+    const receipt = await simulate(bytes, caller);
+    if (!receipt.ok) return null;
+    const active = guards().filter(guard => guard.kinds() !== null);
+    const refusals = await Promise.all(active.map(guard => guard.refusalOf(receipt.value)));
+    return refusals.find(refusal => refusal !== null) ?? null;
+  };
+  const kinds = (): RegExp[] => guards().flatMap(guard => guard.kinds() ?? []);
+  return guardSubmissions(submit, kinds, () => check);
 }

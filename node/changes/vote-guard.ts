@@ -116,10 +116,9 @@ export function guardVotes(ports: VoteGuardPorts): Submitter['submit'] {
     return null;
   }
 
-  const guarded = guardSubmissions(submit, KIND, () => {
+  const kinds = (): RegExp[] => (chain.final.rulesVersion < READINESS_DECLARED ? [KIND] : []);
+  return guardSubmissions(submit, kinds, () => {
     const batch: Batch = new Map();
     return (bytes, caller) => refusalOfTransaction(bytes, caller, batch);
   });
-  return (transactions, caller) =>
-    (chain.final.rulesVersion < READINESS_DECLARED ? guarded : submit)(transactions, caller);
 }

@@ -3,7 +3,7 @@
 import { createDeclarer } from '../changes/declarer.ts';
 import { Obstacles } from '../changes/obstacles.ts';
 import { createPolling, type Polling } from '../changes/poll.ts';
-import { guardQuorum } from '../changes/quorum-guard.ts';
+import { guardReceipts } from '../changes/submissions.ts';
 import { guardVotes } from '../changes/vote-guard.ts';
 import { nextBlockTime } from '../clock.ts';
 import type { MethodPorts } from '../rpc/methods/methods.ts';
@@ -91,7 +91,10 @@ export function startChanges(context: Context, ledger: Ledger, consensus: Consen
     poll: polling.poll,
     waiting: pool.get,
     check: (bytes, caller) => intake.check(bytes, caller),
-    submit: guardQuorum(chain, agreement.quorumGuard, ports.submitter),
+    submit: guardReceipts(ports.submitter, () => [
+      agreement.quorumGuard,
+      ...context.services.values().flatMap(({ guard }) => (guard ? [guard] : [])),
+    ]),
   });
   return { ...ports, submitter: { ...ports.submitter, submit } };
 }

@@ -5,6 +5,7 @@ import { type Bytes, concatBytes, equalBytes } from '../../ledger/types/bytes.ts
 import { encode, text } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
+import type { ReceiptGuard } from '../changes/submissions.ts';
 import { serviceDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
 import type { Network } from '../network/network.ts';
@@ -17,6 +18,7 @@ export interface Service {
   answer(question: Bytes, from: PublicKey): AsyncIterable<Bytes>;
   /** Is called with each block that has become final. Must be quick. */
   finalised?(block: FinalBlock): void;
+  readonly guard?: ReceiptGuard;
   stop(): Promise<void>;
 }
 

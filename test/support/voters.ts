@@ -11,12 +11,13 @@ import { assert } from '../../ledger/types/assert.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
-import { newKey } from './funded-network.ts';
+import { newKey, type Sender } from './funded-network.ts';
 import { eventually } from './wait-until.ts';
 
 export interface Voters {
   /** For the plan of the network. */
   readonly moreAccounts: readonly (readonly AccountPlan[])[];
+  readonly wallets: readonly Sender[];
   /** The transactions that they have sent. */
   readonly sent: readonly TransactionId[];
   /** Proposes, and votes until that has passed. Awaits `deciding` before it sends the last vote, whose height it returns. */
@@ -45,11 +46,11 @@ export async function declarationsAt(rpc: Rpc): Promise<string[]> {
 export function createVoters(members: number): Voters {
   const keys = Array.from({ length: members }, newKey);
   const plans = keys.map((key): AccountPlan => ({ keys: [publicKeyOf(key)], roles: ['submit', 'validate'] }));
+  const wallets = keys.map((key, i) => ({ key, address: plannedAddress(plans[i]!) }));
   const sent: TransactionId[] = [];
 
   async function send(rpc: Rpc, voter: number, operation: Operation) {
-    const wallet = { key: keys[voter]!, address: plannedAddress(plans[voter]!) };
-    const receipt = unwrap(await sendTransaction(rpc, wallet, [operation]));
+    const receipt = unwrap(await sendTransaction(rpc, wallets[voter]!, [operation]));
     assert(receipt.succeeded, `a vote was refused: ${JSON.stringify(receipt)}`);
     sent.push(receipt.transaction);
     return receipt;
@@ -68,6 +69,7 @@ export function createVoters(members: number): Voters {
 
   return {
     moreAccounts: plans.map(plan => [plan]),
+    wallets,
     sent,
     pass,
     async decide(rpc, proposing, deciding) {

@@ -6,6 +6,7 @@ import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Service, ServicePorts } from '../../../node/module.ts';
 import { bundleFile, findInstalled, readInstalled } from '../bundle/folder.ts';
 import type { LoadedModule } from '../realm/load.ts';
+import { guardLateSignatures } from './late-signatures.ts';
 
 const ANSWER_TIMEOUT_MS = 3_000;
 const ANSWER_BYTES_MAX = 64;
@@ -28,7 +29,8 @@ function unlessBroken<T>(read: () => T | null): T | null {
   }
 }
 
-export function startInstallations({ home, request }: ServicePorts): Installations {
+export function startInstallations(ports: ServicePorts): Installations {
+  const { home, request } = ports;
   /** A file is hashed again only when it has changed. Only an operator adds to these. */
   const checked = new Map<Hash, string>();
 
@@ -42,9 +44,11 @@ export function startInstallations({ home, request }: ServicePorts): Installatio
   }
 
   const has = (hash: Hash): boolean => unlessBroken(() => isIntact(hash)) ?? false;
+  const find: Installations['find'] = hash => unlessBroken(() => findInstalled(home, hash));
   return {
-    find: hash => unlessBroken(() => findInstalled(home, hash)),
+    find,
     has,
+    guard: guardLateSignatures(ports, find),
     async ask(peer, hash) {
       for await (const frame of request(peer, fromHex(hash)!, AbortSignal.timeout(ANSWER_TIMEOUT_MS), ANSWER_BYTES_MAX))
         return frame.ok ? frame.value[0] === 1 : null;

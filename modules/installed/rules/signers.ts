@@ -5,6 +5,7 @@ import { binaryStoredValue, moduleNameOf } from '../../../ledger/module/installe
 import type { EventAttributes } from '../../../ledger/module/module.ts';
 import { type Context, type Outcome, ROLES, type Role, refuse } from '../../../ledger/module/operation.ts';
 import { APPROVALS_RUN_ONCE, REALM_TIME_BOUNDED } from '../../../ledger/rules-version.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
 import { hasLeft, members as memberRecords } from '../../../ledger/system/members/member.ts';
 import { assert } from '../../../ledger/types/assert.ts';
@@ -49,6 +50,10 @@ type Run = {
 const RUNS_MAX = 16;
 
 const runs = entry(binaryStoredValue, (module: string, request: Hash) => `${module}/.runs/${request}`);
+
+/** Whether the request is open, or the ledger knows that it has run. */
+export const isOnRecord = (state: StateReader, module: string, request: Hash): boolean =>
+  [requests, runs].some(each => each.get(state, module, request) !== null);
 
 function runsOf({ state, time }: Context, module: string, request: Hash): readonly Run[] {
   const stored = (runs.get(state, module, request)?.value ?? []) as readonly Run[];
