@@ -139,3 +139,5 @@ export const PROPOSALS_JOINED = 8;
 export const DEPARTED_FOLDERS_PURGED = 8;
 /** An idempotency key does not expire. */
 export const IDEMPOTENCY_KEYS_KEPT = 8;
+/** A member that has a validator keeps a manager. */
+export const MANAGERS_KEPT = 8;

@@ -14,3 +14,7 @@ export const hasAdministratorRoles = (roles: RoleSet): boolean =>
 
 /** Returns whether an account with these roles can vote for its member. */
 export const hasVoterRoles = (roles: RoleSet): boolean => roles.includes('submit') && roles.includes('validate');
+
+/** Returns whether an account with these roles can manage the accounts and nodes of its member. */
+export const hasManagerRoles = (roles: readonly string[]): boolean =>
+  roles.includes('submit') && (roles.includes('manage') || roles.includes('administer'));

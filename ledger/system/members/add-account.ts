@@ -5,6 +5,7 @@ import { memberId } from '../../types/ids.ts';
 import { roleSet } from '../roles.ts';
 import { accounts, holders, putAccount } from './account.ts';
 import { noteAccount } from './confirmation.ts';
+import { noteManager } from './last-manager.ts';
 import { members, missingRoles } from './member.ts';
 import { isRepresentative, makesAdministrator, mayManage, startRepresentativeChange } from './permissions.ts';
 
@@ -33,6 +34,7 @@ export const addAccount = operation({
     if (accounts.get(state, address) !== null) return refuse('ACCOUNT_EXISTS', address);
     putAccount(state, address, { member: id, roles, suspended: false, threshold, keys });
     noteAccount(context, address, { member: id, roles, suspended: false }, true);
+    noteManager(context, address, { member: id, roles, suspended: false });
     emit('members.accountAdded', { account: address, member: id, roles: roles.join(' ') });
     return done;
   },

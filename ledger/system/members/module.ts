@@ -7,6 +7,7 @@ import { addPrefix } from './add-prefix.ts';
 import { formerAccounts, founding, unconfirmed } from './confirmation.ts';
 import { moves } from './consent.ts';
 import { delegate } from './delegate.ts';
+import { latestManager } from './last-manager.ts';
 import { administratorCount, members as membersEntries, voterCount } from './member.ts';
 import { moveAccount } from './move-account.ts';
 import { nodes } from './network-node.ts';
@@ -54,6 +55,10 @@ export const members = ledgerModule({
     'members/formerKey/<address>/<public key>': {
       entry: formerKeys,
       text: 'Since version 6: `members.rotateKeys` sets it for each key that the account had, if its threshold was 1.',
+    },
+    'members/manager/<member>': {
+      entry: latestManager,
+      text: 'Since version 8: the account that was last given the roles of a manager. It may have lost them.',
     },
     'members/accounts/<member>/<address>': { entry: accountIndex, text: 'Index of the accounts of a member.' },
     'members/prefix/<digits>': {
@@ -125,6 +130,10 @@ export const members = ledgerModule({
     KEY_OF_VALIDATOR: {
       text: 'that key is for the votes of a validator, and cannot identify a node',
       concerns: "the node's or validator's key",
+    },
+    LAST_MANAGER: {
+      text: 'a member that has a validator must keep a manager: let another manager of it send this',
+      concerns: 'the member',
     },
     MEMBER_HAS_VALIDATOR: {
       text: 'while a member has a validator, it keeps its vote, and nobody else decides who speaks for it',

@@ -9,6 +9,7 @@ import { stakes } from '../staking/stake.ts';
 import { accounts, putAccount } from './account.ts';
 import { noteChangedAccount } from './confirmation.ts';
 import { consents, incrementMoveCount, verifyConsents } from './consent.ts';
+import { mayLackManager, noteManager } from './last-manager.ts';
 import { members, missingRoles } from './member.ts';
 import {
   hasNoVoter,
@@ -46,6 +47,7 @@ export const moveAccount = operation({
     'LAST_ADMINISTRATOR', // nobody could administer the network any more
     'MEMBER_HAS_VALIDATOR', // the previous member has a validator and could not vote any more
     'LAST_VALIDATOR', // a validator that would be left out is the last one
+    'LAST_MANAGER', // the previous member has a validator, and the ledger knows no other manager of it
   ],
   apply(context, { account: address, member: id, roles, consents: givenConsents }) {
     const { state, sender, emit } = context;
@@ -78,6 +80,7 @@ export const moveAccount = operation({
       const outcome = leaveOut(context, stakingParams.get(state)!, key, stakes.get(state, key)!);
       if (!outcome.ok) return outcome;
     }
-    return done;
+    noteManager(context, address, { member: id, roles, suspended: false });
+    return mayLackManager(context, account) ? refuse('LAST_MANAGER', account.member) : done;
   },
 });

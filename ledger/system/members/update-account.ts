@@ -4,6 +4,7 @@ import { bool, struct } from '../../types/codec.ts';
 import { roleSet } from '../roles.ts';
 import { accounts, putAccount } from './account.ts';
 import { noteChangedAccount } from './confirmation.ts';
+import { mayLackManager, noteManager } from './last-manager.ts';
 import { members, missingRoles } from './member.ts';
 import {
   hasNoVoter,
@@ -27,6 +28,7 @@ export const updateAccount = operation({
     'MEMBER_LACKS_ROLE',
     'LAST_ADMINISTRATOR', // nobody could administer the network any more
     'MEMBER_HAS_VALIDATOR', // its member has a validator and could not vote any more
+    'LAST_MANAGER', // its member has a validator, and the ledger knows no other manager of it
   ],
   overwrites: ({ account }) => `account ${account}`,
   apply(context, { account: address, roles, suspended }) {
@@ -43,6 +45,8 @@ export const updateAccount = operation({
     if (missing !== '') return refuse('MEMBER_LACKS_ROLE', missing);
     if (!putAccount(state, address, { ...account, roles, suspended })) return refuse('LAST_ADMINISTRATOR', address);
     if (hasNoVoter(state, member)) return refuse('MEMBER_HAS_VALIDATOR', member);
+    noteManager(context, address, { member, roles, suspended });
+    if (mayLackManager(context, account)) return refuse('LAST_MANAGER', member);
     noteChangedAccount(context, address, { member, roles, suspended }, member);
     emit('members.accountUpdated', { account: address, roles: roles.join(' '), suspended: String(suspended) });
     return done;

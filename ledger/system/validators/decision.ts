@@ -91,7 +91,7 @@ export function makeChange(
   const { state, height, rulesVersion } = context;
   const outcome = applyChange(context, current, change);
   if (!outcome.ok) return outcome;
-  removeProposal(state, id);
+  removeProposal(context, id);
   for (const target of changeTargets(change)) changedAt.set(state, height, target);
   if (rulesVersion >= PROPOSALS_OUTDATED) endProposalsOn(context, changeTargets(change));
   // Each change may lose the validators that were not ready for it. So all declare again before the next one.

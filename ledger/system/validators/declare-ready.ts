@@ -43,7 +43,7 @@ export const validatorAddress = (key: NodeId): Address =>
 function conclude(context: Context, { proposal, change }: Awaited): Outcome {
   const possible = checkChange(context, change);
   if (possible.ok) return makeChange(context, proposal!, change);
-  removeProposal(context.state, proposal!);
+  removeProposal(context, proposal!);
   context.emit('validators.lapsed', { proposal: proposal!, code: possible.code });
   return done;
 }

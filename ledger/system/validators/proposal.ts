@@ -1,5 +1,6 @@
 import { entry } from '../../module/entry.ts';
 import type { Context, ModuleState } from '../../module/operation.ts';
+import { READINESS_DECLARED } from '../../rules-version.ts';
 import type { StateReader } from '../../state/overlay.ts';
 import { assert } from '../../types/assert.ts';
 import { compareText, equalBytes } from '../../types/bytes.ts';
@@ -81,17 +82,25 @@ export function proposalsOfValidators(state: StateReader, time: Millis): Map<Tra
   return new Map(found.filter((each): each is readonly [TransactionId, Proposal] => each[1] !== null));
 }
 
+type Moment = Pick<Context, 'state' | 'time' | 'rulesVersion'>;
+
+function deleteProposal({ state, rulesVersion }: Moment, id: TransactionId): void {
+  proposals.set(state, null, id);
+  if (rulesVersion >= READINESS_DECLARED) unchecked.set(state, null, id);
+}
+
 /** {@link changedAt} cannot tell which proposals of this block came before the change. */
-export function endProposalsOn({ state, time }: Pick<Context, 'state' | 'time'>, targets: readonly string[]): void {
-  for (const [id, proposal] of proposalsOfValidators(state, time))
-    if (concernedBy(proposal.change).some(key => targets.includes(key))) removeProposal(state, id);
+export function endProposalsOn(context: Moment, targets: readonly string[]): void {
+  for (const [id, proposal] of proposalsOfValidators(context.state, context.time))
+    if (concernedBy(proposal.change).some(key => targets.includes(key))) removeProposal(context, id);
 }
 
 /** Returns the ids of a member's open proposals. Deletes closed ones from the state. */
-function dropClosed(state: ModuleState, member: MemberId, time: Millis): readonly TransactionId[] {
+function dropClosed(context: Moment, member: MemberId): readonly TransactionId[] {
+  const { state, time } = context;
   const open: TransactionId[] = [];
   for (const id of openProposals.get(state, member) ?? []) {
-    if (findOpenProposal(state, id, time) === null) proposals.set(state, null, id);
+    if (findOpenProposal(state, id, time) === null) deleteProposal(context, id);
     else open.push(id);
   }
   return open;
@@ -114,18 +123,20 @@ export function findSameProposal(
 }
 
 /** Opens a proposal without votes. Returns false if its member has the maximum number of open proposals. */
-export function addProposal(state: ModuleState, id: TransactionId, proposal: Proposal, time: Millis): boolean {
-  const ids = dropClosed(state, proposal.proposer, time);
+export function addProposal(context: Moment, id: TransactionId, proposal: Proposal): boolean {
+  const { state } = context;
+  const ids = dropClosed(context, proposal.proposer);
   if (ids.length >= OPEN_PROPOSALS_MAX) return false;
   proposals.set(state, proposal, id);
   openProposals.set(state, [...ids, id], proposal.proposer);
   return true;
 }
 
-export function removeProposal(state: ModuleState, id: TransactionId): void {
+export function removeProposal(context: Moment, id: TransactionId): void {
+  const { state } = context;
   const proposal = proposals.get(state, id);
   assert(proposal !== null, 'closing an unknown proposal');
-  proposals.set(state, null, id);
+  deleteProposal(context, id);
   const ids = (openProposals.get(state, proposal.proposer) ?? []).filter(open => open !== id);
   openProposals.set(state, ids.length === 0 ? null : ids, proposal.proposer);
 }

@@ -52,7 +52,7 @@ function isDecided(
 
 /** See {@link propose}. */
 export function proposeChange(context: Context, change: Change, isUnchecked = false): Outcome {
-  const { state, sender, height, time, transaction, rulesVersion, emit } = context;
+  const { state, sender, height, time, transaction, emit } = context;
   const equal = findEqual(context, change, isUnchecked);
   // Only its member can name a validator's new key, so that nobody else can pass their own key off as that.
   if (change.type === 'replace' && equal === undefined) {
@@ -73,8 +73,8 @@ export function proposeChange(context: Context, change: Change, isUnchecked = fa
   if (!outcome.ok) return outcome;
   const expires = time + PROPOSAL_LIFETIME_MS;
   const proposal: Proposal = { change, proposer: sender.member, height, expires, votes: [] };
-  if (!addProposal(state, transaction, proposal, time)) return refuse('TOO_MANY_PROPOSALS', sender.member);
-  if (rulesVersion >= PROPOSALS_JOINED) unchecked.set(state, isUnchecked || null, transaction);
+  if (!addProposal(context, transaction, proposal)) return refuse('TOO_MANY_PROPOSALS', sender.member);
+  if (isUnchecked) unchecked.set(state, true, transaction);
   emit('validators.proposed', { proposal: transaction, change: change.type, concerns: changeConcerns(change) });
   return castVote(context, transaction, proposal);
 }

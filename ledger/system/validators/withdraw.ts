@@ -17,13 +17,14 @@ export const withdraw = operation({
     'NOT_VOTED',
   ],
   overwrites: ({ proposal }, sender) => `vote ${proposal} ${sender}`,
-  apply({ state, sender, time, emit }, { proposal: id }) {
+  apply(context, { proposal: id }) {
+    const { state, sender, time, emit } = context;
     if (!sender.roles.includes('validate')) return refuse('NOT_AUTHORISED', sender.address);
     const proposal = findOpenProposal(state, id, time);
     if (proposal === null) return refuse('UNKNOWN_PROPOSAL', id);
     const { member } = sender;
     if (proposal.proposer === member) {
-      removeProposal(state, id);
+      removeProposal(context, id);
       emit('validators.withdrawn', { proposal: id, member });
       return done;
     }

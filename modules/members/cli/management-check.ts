@@ -6,12 +6,10 @@ import { everyItem } from '../../../client/reading/pages.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
+import { hasManagerRoles } from '../../../ledger/system/roles.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
-
-const isManager = (roles: readonly string[]): boolean =>
-  roles.includes('submit') && (roles.includes('manage') || roles.includes('administer'));
 
 /**
  * Throws LAST_MANAGER if `account` is the only manager of a member that has a validator, and would not be one any more
@@ -25,9 +23,9 @@ export async function checkLastManager(
 ): Promise<void> {
   const { member, roles: before } = unwrap(await rpc.call('account_get', { address: account, limit: 1 }));
   const stays = to === undefined || to === member;
-  if (member === null || !isManager(before) || (stays && isManager(roles))) return;
+  if (member === null || !hasManagerRoles(before) || (stays && hasManagerRoles(roles))) return;
   const accounts = unwrap(await everyItem(rpc, 'member_listAccounts', { member }));
-  if (accounts.some(other => other.address !== account && isManager(other.roles))) return;
+  if (accounts.some(other => other.address !== account && hasManagerRoles(other.roles))) return;
   const validators = unwrap(await everyItem(rpc, 'validator_list', {}));
   if (!validators.some(validator => validator.member === member)) return;
   throw new FaultError({
@@ -35,7 +33,7 @@ export async function checkLastManager(
     message:
       `no other account can manage the accounts and nodes of ${member}, ` +
       'and nobody could undo this before its validators are voted out',
-    hint: 'first give another account of it the roles submit and manage, or add --anyway',
+    hint: 'first give another account of it the roles submit and manage',
   });
 }
 

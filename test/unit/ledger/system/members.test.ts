@@ -63,6 +63,8 @@ const newAccount = (id: string, of: TestAccount, ...roles: Role[]) =>
   op(addAccount, { member: member(id), holders: { threshold: of.threshold, keys: of.keys }, roles });
 const accountRoles = (of: TestAccount, suspended: boolean, ...roles: Role[]) =>
   op(updateAccount, { account: of.address, roles, suspended });
+/** Lets the administrator of organisation 0 step down. */
+const successor = () => transaction(alice, [accountRoles(testAccount(1, 80), false, 'submit', 'validate', 'manage')]);
 const moved = (of: TestAccount, to: string, ...roles: Role[]) =>
   op(moveAccount, { account: of.address, member: member(to), roles, consents: [] });
 const newPrefix = (id: string, digits: string) => op(addPrefix, { member: member(id), digits });
@@ -107,6 +109,22 @@ const TABLE: readonly [string, string, TestAccount, Operation, ...(readonly [Tes
     withRoles('org2', 'submit', 'validate', 'manage'),
   ],
   ['updateMember that leaves a validator without a voter', 'MEMBER_HAS_VALIDATOR', alice, withRoles('org0', 'submit')],
+  ['updateAccount of the only manager', 'LAST_MANAGER', manager, accountRoles(manager, false, 'submit', 'validate')],
+  [
+    'updateAccount of a manager that has appointed another',
+    'ok',
+    manager,
+    accountRoles(manager, false, 'submit', 'validate'),
+    [manager, accountRoles(clerk, false, 'submit', 'manage')],
+  ],
+  [
+    'updateAccount of the second of two managers that step down',
+    'LAST_MANAGER',
+    clerk,
+    accountRoles(clerk, false, 'submit'),
+    [manager, accountRoles(clerk, false, 'submit', 'manage')],
+    [manager, accountRoles(manager, false, 'submit', 'validate')],
+  ],
   ['updateAccount of the only voter', 'MEMBER_HAS_VALIDATOR', manager, accountRoles(manager, false, 'submit')],
   [
     'updateMember with another administrator left',
@@ -187,6 +205,7 @@ const TABLE: readonly [string, string, TestAccount, Operation, ...(readonly [Tes
     'LAST_ADMINISTRATOR',
     alice,
     accountRoles(alice, true, ...EVERY),
+    [bob, accountRoles(testAccount(1, 81), false, 'submit', 'validate', 'manage')],
     [bob, accountRoles(bob, false, 'administer')],
   ],
   [
@@ -206,6 +225,7 @@ const TABLE: readonly [string, string, TestAccount, Operation, ...(readonly [Tes
     'LAST_ADMINISTRATOR',
     alice,
     moved(alice, 'org1', 'submit'),
+    [bob, accountRoles(testAccount(1, 81), false, 'submit', 'validate', 'manage')],
     [bob, accountRoles(bob, false, 'submit')],
   ],
   [
@@ -269,7 +289,7 @@ const TABLE: readonly [string, string, TestAccount, Operation, ...(readonly [Tes
 describe('member operations', () => {
   it.each(TABLE)('%s: %s', (_, expected, sender, operation, ...before) => {
     const prior = before.map(([holder, each]) => transaction(holder, [each]));
-    expect(runTransactions(network(), ...prior, transaction(sender, [operation])).verdict).toBe(expected);
+    expect(runTransactions(network(), successor(), ...prior, transaction(sender, [operation])).verdict).toBe(expected);
   });
 });
 
@@ -325,7 +345,7 @@ describe('moving an account with the consent of its keys', () => {
     ],
   ])('by a manager, %s: %s', (_, expected, operation, ...before) => {
     const prior = before.map(([holder, each]) => transaction(holder, [each]));
-    expect(runTransactions(network(), ...prior, transaction(manager, [operation])).verdict).toBe(expected);
+    expect(runTransactions(network(), successor(), ...prior, transaction(manager, [operation])).verdict).toBe(expected);
   });
 
   it('a consent is valid only once, even after the account has moved back', () => {
@@ -364,6 +384,7 @@ describe('the representatives of a member', () => {
   it('cannot be changed by an administrator that moves to the member in the same transaction', () => {
     const { receipt } = runTransactions(
       network(),
+      successor(),
       transaction(alice, [moved(alice, 'org1', 'submit'), newAccount('org1', stranger, 'manage')]),
     );
     expect(receipt).toMatchObject({ code: 'MEMBER_HAS_VALIDATOR', operation: 1 });

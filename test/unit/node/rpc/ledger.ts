@@ -167,7 +167,13 @@ function genesisState(): Map<string, Bytes> {
   stakes.set(state, { member: voting.member, name: 'declared', status: 'open', bonds: [] }, declared);
   const change = { type: 'remove' as const, key: validators[0]!.key };
   const votes = ['org', 'shop'] as MemberId[];
-  addProposal(state, PROPOSAL_ID, { change, proposer: votes[0]!, height: 0, expires: TIME + 1_000_000, votes }, TIME);
+  addProposal({ state, time: TIME }, PROPOSAL_ID, {
+    change,
+    proposer: votes[0]!,
+    height: 0,
+    expires: TIME + 1_000_000,
+    votes,
+  });
   return map;
 }
 

@@ -97,7 +97,7 @@ describe('a member with a validator', () => {
   });
   const change = (...args: string[]) =>
     run('members', ...args, '--wallet', 'mine', '--offline', '--rpc', node.url).then(({ code, stderr }) => {
-      if (code !== 0) expect(stderr).toMatch(/^error: LAST_MANAGER: .+ of org1, .+--anyway\n$/);
+      if (code !== 0) expect(stderr).toMatch(/^error: LAST_MANAGER: .+ of org1, .+\n$/);
       return code;
     });
 
