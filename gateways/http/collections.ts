@@ -114,7 +114,8 @@ export function collectionRoutes(ledger: Ledger, { urls, pin }: Nodes, wallet: S
     writes.set(call.idempotencyKey, writing);
     try {
       const result = await writing;
-      if (!result.ok && result.error.code === 'NAME_TAKEN') throw new Problem(409, result.error, { final: true });
+      if (!result.ok && ['NAME_TAKEN', 'KEY_PURGED'].includes(result.error.code))
+        throw new Problem(409, result.error, { final: true });
       return { json: unwrap(result) };
     } finally {
       if (writes.get(call.idempotencyKey) === writing) writes.delete(call.idempotencyKey);
@@ -164,7 +165,7 @@ export function collectionRoutes(ledger: Ledger, { urls, pin }: Nodes, wallet: S
       }),
       bodyBytesMax: 1.5 * VALUE_BYTES_MAX,
       answers: written,
-      errors: [...ERRORS, 'NOT_YOUR_FOLDER', 'CONFLICT', 'NAME_TAKEN'],
+      errors: [...ERRORS, 'NOT_YOUR_FOLDER', 'CONFLICT', 'NAME_TAKEN', 'KEY_PURGED'],
       answer(call) {
         const { params, body, idempotencyKey: once } = call;
         const value = fromBase64(body.value);
@@ -184,7 +185,7 @@ export function collectionRoutes(ledger: Ledger, { urls, pin }: Nodes, wallet: S
       kind: PRIVATE_DELETE,
       params: { collection, key, context },
       answers: written,
-      errors: [...ERRORS, 'NOT_YOUR_FOLDER', 'CONFLICT', 'NAME_TAKEN'],
+      errors: [...ERRORS, 'NOT_YOUR_FOLDER', 'CONFLICT', 'NAME_TAKEN', 'KEY_PURGED'],
       answer(call) {
         const { params, idempotencyKey: once } = call;
         const options = { once, context: params.context };

@@ -68,7 +68,7 @@ export interface WriteOptions {
   readonly writeQuorum?: Quorum | undefined;
   /**
    * Names the write. If this account has made a version of the key under that name, that one is returned, or
-   * NAME_TAKEN if it differs. To find out, the write reads the key's whole history.
+   * NAME_TAKEN if it differs. A purge erases the names: then it needs the `context` of a later read (KEY_PURGED).
    */
   readonly once?: string | undefined;
 }
@@ -202,6 +202,8 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     return send(async node => {
       const seen = before ?? (await replaced(node));
       if (!seen.ok) return seen;
+      const known = once === undefined ? null : await checkNotPurged(node, name, key, given);
+      if (known?.ok === false) return known;
       const [first = composed, ...others] = seen.value.spellings;
       return ok(
         await Promise.all([
@@ -327,6 +329,19 @@ async function replacedBy(
   if (versions.length <= 1) return current;
   const hint = 'read them, and write with the context of that read';
   return err({ code: 'CONFLICT', message: `${key} has ${versions.length} concurrent versions`, hint });
+}
+
+/** Only a context from after a purge shows that a named write is no retry of one that the purge has erased. */
+async function checkNotPurged(node: ReplicaNode, name: string, key: string, { context }: WriteOptions): Answer<null> {
+  // The search for the name has brought this node up to date.
+  const current = await read(node, name, key, 'one');
+  if (!current.ok) return current;
+  if (current.value.erasedUntil <= (context === undefined ? 0 : parseContext(context)!.erasedUntil)) return ok(null);
+  return err({
+    code: 'KEY_PURGED',
+    message: `nothing was written: ${key} has been purged, and with it the record of whether this write was made`,
+    hint: 'to write it on purpose, read the key, and write with the context of that read',
+  });
 }
 
 async function peek(node: ReplicaNode, name: string, key: string, quorum: Quorum | undefined): Answer<Current> {

@@ -214,3 +214,17 @@ it('finds a named write without reading the other versions of its key', async ()
   const mark = sha256Hex(utf8('first')).slice(0, 12);
   expect(await Array.fromAsync(prices.history('often', { mark }))).toMatchObject([{ id: first.id }]);
 });
+
+it('does not bring a purged value back with a retry, nor replace a later one', async () => {
+  const { passphraseFile, directory, urls } = network;
+  const prices = collectionClient('prices', await openWallet(directory, 'org0', { passphraseFile }), { urls });
+  const { context: empty } = unwrap(await prices.peek('person'));
+  unwrap(await prices.put('person', 'private', { once: 'import' }));
+  unwrap(await prices.purge('person'));
+  const refused = { error: { code: 'KEY_PURGED' } };
+  expect(await prices.put('person', 'private', { once: 'import' })).toMatchObject(refused);
+  expect(await prices.put('person', 'private', { once: 'import', context: empty })).toMatchObject(refused);
+  unwrap(await prices.put('person', 'later', { once: 'edit', context: unwrap(await prices.peek('person')).context }));
+  expect(await prices.delete('person', { once: 'import' })).toMatchObject(refused);
+  expect(unwrap(await prices.get('person')).versions.map(({ value }) => fromUtf8(value))).toEqual(['later']);
+});
