@@ -47,11 +47,17 @@ interface GlobalOptions extends Credentials {
   readonly allowStale?: true;
 }
 
+/** The variables belong together, also if --rpc names other nodes. */
+const nodesOfToken = (command: Command): string[] | undefined =>
+  command.getOptionValueSourceWithGlobals('authToken') === 'env' && process.env.QUORATE_RPC
+    ? process.env.QUORATE_RPC.split(',').filter(url => url.trim() !== '')
+    : undefined;
+
 export function contextOf(command: Command): Context {
   const { output, modules, rpc, home, linearizable, allowStale, ...credentials } =
     command.optsWithGlobals<GlobalOptions>();
   const { authToken } = credentials;
-  const urls = authToken ? withToken(rpc, checkedToken(authToken)) : rpc;
+  const urls = authToken ? withToken(rpc, checkedToken(authToken), nodesOfToken(command)) : rpc;
   return {
     home: resolve(home),
     ...nodesAt(urls, allowStale ? 'local' : linearizable && 'linearizable'),

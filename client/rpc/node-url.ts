@@ -90,13 +90,19 @@ function tokenHolders(nodes: readonly NodeUrl[]): readonly NodeUrl[] {
 }
 
 /**
- * Puts a token into those of the URLs that it is for, so that it stays with them in any part of the list. Throws like
- * {@link parseNodeUrls}.
+ * Puts a token into those of the URLs that it is for, so that it stays with them in any part of the list. Besides the
+ * marked ones, these are those that it would be for in the list `own`. Throws like {@link parseNodeUrls}.
  */
-export const withToken = (texts: readonly string[], token: string): string[] =>
-  parseNodeUrls(texts, token).map(({ authToken }, i) =>
-    authToken === undefined ? texts[i]! : Object.assign(new URL(texts[i]!), { username: BEARER, password: token }).href,
+export function withToken(texts: readonly string[], token: string, own: readonly string[] = texts): string[] {
+  const originOf = ({ url }: NodeUrl): string => new URL(url).origin;
+  const nodes = parseNodeUrls(texts);
+  const holders = parseNodeUrls(nodes.some(({ isMarked }) => isMarked) ? texts : own, token).filter(n => n.authToken);
+  return nodes.map((node, i) =>
+    node.headers.authorization === undefined && holders.some(holder => originOf(holder) === originOf(node))
+      ? Object.assign(new URL(texts[i]!), { username: BEARER, password: token }).href
+      : texts[i]!,
   );
+}
 
 /**
  * Decodes percent escapes to one character per byte, which is what `btoa` takes. Unlike `decodeURIComponent`, it leaves

@@ -24,7 +24,9 @@ export function createEncryptionCheck({
   function isPlainPage({ socket, headers }: IncomingMessage): boolean {
     if (plainHttp || Reflect.get(socket, 'encrypted') === true) return false;
     // As through a tunnel, or a port that a container publishes on loopback.
-    if (isLoopbackName(hostName(headers.host ?? '') ?? '')) return false;
+    // A browser takes every name below `localhost` for its own machine.
+    const host = hostName(headers.host ?? '') ?? '';
+    if (isLoopbackName(host) || host.endsWith('.localhost')) return false;
     const scheme = headers['x-forwarded-proto']?.toString() ?? headers.origin;
     return scheme === undefined ? !isProxy(socket.remoteAddress ?? '') : !scheme.startsWith('https');
   }

@@ -1,11 +1,13 @@
 /** Applies the guard to every route of the node's server, and lets people sign in to its pages. */
 
+import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { bareToken } from '../../../client/rpc/node-url.ts';
+import { bareToken, isLoopbackName } from '../../../client/rpc/node-url.ts';
 import { signInPage } from '../../../explorer/sign-in.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { fault } from '../../errors.ts';
+import { hostName } from '../http/origin-check.ts';
 import { beginError, sendError } from '../http/response.ts';
 import { bearerToken } from './bearer.ts';
 import { type Applicant, type Guard, plainTokenFault, type Verdict } from './guard.ts';
@@ -34,8 +36,21 @@ type ApplicantOf = (request: FastifyRequest, reply: FastifyReply) => Applicant;
 const COOKIE_TOKEN_LENGTH_MAX = 4_000;
 const FORM_BYTES_MAX = 16 * 1024;
 
+const portOf = ({ headers }: IncomingMessage): string | undefined => /:(\d+)$/.exec(headers.host ?? '')?.[1];
+
 /** Browsers send a cookie to all ports of a host, where other nodes want other tokens. */
-const cookieName = ({ headers }: IncomingMessage): string => `quorate-${/:(\d+)$/.exec(headers.host ?? '')?.[1] ?? 0}`;
+const cookieName = (request: IncomingMessage): string => `quorate-${portOf(request) ?? 0}`;
+
+/** Browsers take it for this machine. Another port of that can be a tunnel to anybody, who must not know the name. */
+const OWN_HOST = `n${randomBytes(8).toString('hex')}.localhost`;
+
+const isEncrypted = (request: IncomingMessage): boolean => Reflect.get(request.socket, 'encrypted') === true;
+
+/** With TLS, whoever has a certificate for the host could pose as this node anyway. */
+const isBrowserOnSharedHost = (request: IncomingMessage): boolean =>
+  request.headers['sec-fetch-mode'] === 'navigate' &&
+  !isEncrypted(request) &&
+  isLoopbackName(hostName(request.headers.host ?? '') ?? '');
 
 export function cookieToken(request: IncomingMessage): string | null {
   const start = `${cookieName(request)}=`;
@@ -45,12 +60,14 @@ export function cookieToken(request: IncomingMessage): string | null {
 
 /** An empty token deletes the cookie. */
 function setCookie({ raw }: FastifyRequest, reply: FastifyReply, token: string): void {
-  const isEncrypted = Reflect.get(raw.socket, 'encrypted') === true || raw.headers.origin?.startsWith('https:');
-  const attributes = ['Path=/', 'HttpOnly', 'SameSite=Lax', isEncrypted && 'Secure', token === '' && 'Max-Age=0'];
+  const isSecure = isEncrypted(raw) || raw.headers.origin?.startsWith('https:');
+  const attributes = ['Path=/', 'HttpOnly', 'SameSite=Lax', isSecure && 'Secure', token === '' && 'Max-Age=0'];
   reply.header('set-cookie', [`${cookieName(raw)}=${token}`, ...attributes.filter(Boolean)].join('; '));
 }
 
 function sendSignIn(reply: FastifyReply, reason: Fault, next: string): FastifyReply {
+  const { raw } = reply.request;
+  if (isBrowserOnSharedHost(raw)) return reply.redirect(`http://${OWN_HOST}:${portOf(raw) ?? 80}${ownPage(next)}`, 303);
   beginError(reply, reason);
   return reply.type('text/html; charset=utf-8').send(signInPage(reason, next));
 }

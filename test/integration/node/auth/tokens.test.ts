@@ -10,6 +10,7 @@ import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { parseConfig } from '../../../../node/home/config.ts';
 import { revokedDirectory, tokenId } from '../../../../node/rpc/auth/local-tokens.ts';
 import { SCOPES } from '../../../../node/rpc/auth/scopes.ts';
+import { hasBrowser, launchBrowser } from '../../../support/browser.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { runCli } from '../../../unit/cli/run.ts';
@@ -342,6 +343,10 @@ test('the library and commands give a token only to the nodes that it is for', a
   const urls = [otherUrl, marked(own.url)];
   expect((await rpcClient({ urls, authToken }).call('chain_getStatus', {})).ok).toBe(true);
   expect((await get(urls)).code).toBe(0);
+  for (const QUORATE_RPC of [own.url, marked(own.url)]) {
+    const env = { QUORATE_RPC, QUORATE_AUTH_TOKEN: authToken };
+    expect((await runCli(['kv', 'get', 'org/price', '--rpc', `${otherUrl},${own.url}`], { env })).code).toBe(0);
+  }
   expect(new Set(seen)).toEqual(new Set([undefined]));
   expect((await get([marked(otherUrl), marked(own.url)])).code).toBe(0);
   expect(seen.at(-1)).toBe(`Bearer ${authToken}`);
@@ -365,6 +370,23 @@ describe('the explorer', () => {
     expect(await callWith(url, null, 'chain_getStatus', { headers: { cookie } })).toBe('401 AUTH_TOKEN_MISSING');
     const signedOut = await fetch(`${url}/sign-out`, { method: 'POST', redirect: 'manual' });
     expect(signedOut.headers.get('set-cookie')).toMatch(/^quorate-\d+=; .*Max-Age=0/);
+  });
+
+  test.skipIf(!hasBrowser)('keeps the cookie from other ports of this machine', async () => {
+    const { url, sign } = await setUp();
+    const other = createServer(({ headers }, response) => response.end(`cookie: ${headers.cookie}`));
+    await once(other.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => other.close().closeAllConnections());
+    const browser = await launchBrowser();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    await page.goto(`${url}/block/1`);
+    await page.getByLabel('Token').fill(await sign());
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.getByRole('button', { name: 'Sign out' }).waitFor();
+    expect(page.url()).toMatch(/\.localhost:\d+\/block\/1$/);
+    const response = await page.goto(`http://127.0.0.1:${(other.address() as AddressInfo).port}`);
+    expect(await response.text()).toBe('cookie: undefined');
   });
 
   test('says why a token does not do', async () => {
