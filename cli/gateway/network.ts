@@ -10,7 +10,7 @@ import { isHash } from '../../ledger/types/ids.ts';
 import { readGenesis } from '../ledger/chain-info.ts';
 import { type Nodes, nodesAt } from '../ledger/nodes.ts';
 import type { GenesisOptions } from './genesis-option.ts';
-import { WalletFolder } from './wallet-folder.ts';
+import { genesisNeeded, WalletFolder } from './wallet-folder.ts';
 
 /** A gateway also starts while nodes are down or silent. */
 const ANSWER_MS = 5_000;
@@ -47,12 +47,13 @@ export function pinExport<T extends Nodes>(nodes: T, { genesis }: GenesisOptions
 /**
  * For what signs with a wallet. Its network is that of earlier runs, else that of `--genesis`, else `storedId`, which
  * the state of an earlier release names, else that of the home's genesis.json, else that of the first node that
- * answers. Throws OTHER_NETWORK, or GENESIS_NEEDED if only a node tells the network and the home cannot remember it.
+ * answers. Throws OTHER_NETWORK, or GENESIS_NEEDED if only a node tells the network, and the home cannot remember it
+ * or `hasQueue`.
  */
 export async function pinWallet<T extends Nodes & { readonly home: string }>(
   context: T,
   { wallet, genesis }: GenesisOptions & { readonly wallet: string },
-  storedId?: string,
+  { storedId, hasQueue }: { readonly storedId?: string | undefined; readonly hasQueue?: boolean } = {},
 ): Promise<T> {
   const folder = new WalletFolder(context.home, wallet);
   const remembered = folder.genesisId();
@@ -60,6 +61,8 @@ export async function pinWallet<T extends Nodes & { readonly home: string }>(
   const named = genesis ?? remembered ?? storedId ?? (existsSync(ofHome) ? ofHome : undefined);
   const genesisId = named === undefined ? undefined : genesisIdOf(named);
   if (remembered !== undefined && genesisId !== remembered) throw folder.otherNetwork(remembered, genesisId!);
+  if (genesisId === undefined && hasQueue)
+    throw genesisNeeded(`it is not known which network the queue in ${folder.path} is for`);
   if (genesisId === undefined) folder.checkWritable();
   const pin = new NetworkPin(folder.moveHint(), { genesisId, remember: id => folder.remember(id) });
   const pinned = await pinNodes(context, pin);

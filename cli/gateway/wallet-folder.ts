@@ -84,10 +84,15 @@ export class WalletFolder {
 
   #cannotRemember(error: unknown): FaultError {
     const { code, message } = error as NodeJS.ErrnoException;
-    return new FaultError({
-      code: 'GENESIS_NEEDED',
-      message: `the network cannot be remembered in ${this.path} (${code ?? message}), so a restart could take another`,
-      hint: 'name it with --genesis: its genesis.json, or the genesis id that quorate node status --json shows',
-    });
+    return genesisNeeded(
+      `the network cannot be remembered in ${this.path} (${code ?? message}), so a restart could take another`,
+    );
   }
 }
+
+export const genesisNeeded = (message: string): FaultError =>
+  new FaultError({
+    code: 'GENESIS_NEEDED',
+    message,
+    hint: 'name it with --genesis: its genesis.json, or the genesis id that quorate node status --json shows',
+  });

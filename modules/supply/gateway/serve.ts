@@ -51,7 +51,9 @@ export async function serve(settings: Settings, given: Context): Promise<void> {
   const unlock = await lockFolder(folder);
   const store = openStore(folder);
   const webhooks = store.table<Webhook>('webhooks');
-  const pinning = pinWallet(given, { wallet: walletName, genesis: settings.genesis }, newestNetworkOf(webhooks));
+  const documents = openAcceptedDocuments(folder);
+  const stored = { storedId: newestNetworkOf(webhooks), hasQueue: documents.left.length > 0 };
+  const pinning = pinWallet(given, { wallet: walletName, genesis: settings.genesis }, stored);
   const context = await pinning.catch(error => {
     store.close();
     unlock();
@@ -62,7 +64,7 @@ export async function serve(settings: Settings, given: Context): Promise<void> {
   ignoreStdoutErrors();
   const repository = new Repository(context.urls, context.pin);
   const jobs = new CaptureJobs({
-    documents: openAcceptedDocuments(folder),
+    documents,
     // Documents that were left may have come when nothing was to be concealed yet.
     parse: async document => unwrap(parseDocument(conceal === null ? document : (await conceal(document)).document)),
     async capture(accepted, signal, behaviour) {

@@ -8,6 +8,7 @@ import {
   paragraph,
   parseTimeOption,
   prepareSend,
+  readGenesis,
   readLossyText,
   readTable,
   resolveAddress,
@@ -72,6 +73,12 @@ async function admitFile(file: string, options: AdmitOptions, given: Context): P
   checkNoLineTwice(stock);
   const prepared = await prepareSend(given, options);
   if (isWithoutNode(options)) {
+    if (stock.amounts.length > 0 && readGenesis(options.genesis!).rulesVersion < LOTS_ADMITTED_ONCE)
+      throw new FaultError({
+        code: 'NODE_NEEDED_FOR_LOTS',
+        message: `the network began before version ${LOTS_ADMITTED_ONCE} of the rules, so only a node can tell which lots were admitted before`,
+        hint: 'leave out --genesis: with --offline alone, the command asks a node, and still writes a file to sign',
+      });
     given.output.note('note: without a node, the file is not compared with what was admitted before');
     return sendStock(prepared, options, { operation: admit, stock, name: 'stock-' });
   }

@@ -109,6 +109,12 @@ it('remembers the network of a node that answers only later, and demands the gen
   expect(await other.rpc.call('chain_getStatus', {})).toMatchObject({ error: { code: 'OTHER_NETWORK' } });
   await expect(start('late')).rejects.toMatchObject({ code: 'OTHER_NETWORK' });
 
+  const queued = (genesis?: string) =>
+    pinWallet({ ...nodesAt([node.url]), home }, { wallet: 'queue', genesis }, { hasQueue: true });
+  await expect(queued()).rejects.toMatchObject({ code: 'GENESIS_NEEDED' });
+  await queued(second);
+  await queued();
+
   // Unlike permissions, a link to nowhere stops root too.
   symlinkSync(join(home, 'nowhere', 'folder'), join(home, 'gateway', 'unwritable'));
   await expect(start('unwritable')).rejects.toMatchObject({ code: 'GENESIS_NEEDED' });

@@ -45,6 +45,15 @@ it('admits the same file again only under another name', async () => {
   expect(await admit('--since', '2026-01-01', '--once', 'second-pallet')).toMatchObject({ amount: '25' });
 });
 
+it('admits no lots without a node if the ledger has not always recorded who admitted them', async () => {
+  const [file, genesis] = ['lots.csv', 'earlier.json'].map(name => join(network.scratch, name));
+  writeFileSync(file, 'urn:epc:class:lgtin:9521001.000101.RZ;12.5;KGM');
+  writeFileSync(genesis, JSON.stringify({ ...JSON.parse(readFileSync(network.genesis, 'utf8')), rulesVersion: 6 }));
+  const admit = (of: string) => supply('supply', 'admit', file, '--since', '2026-01-01', '--genesis', of, '--offline');
+  expect((await admit(genesis)).stderr).toContain('NODE_NEEDED_FOR_LOTS');
+  expect((await admit(network.genesis)).code).toBe(0);
+});
+
 it('admits only the new lines of a file that was extended or reworked', async () => {
   const file = join(network.scratch, 'reworked.csv');
   const [a, b] = ['RA', 'RB'].map(lot => `urn:epc:class:lgtin:9521001.000101.${lot}`);
