@@ -57,6 +57,8 @@ export type AskNode = <M extends MethodName>(
 
 /** For rows that need what only a node's state tells. They can differ between exports, so say that in `text`. */
 export interface LookUp<C extends Columns = Columns> {
+  /** The columns for people. If no node has the blocks for a new version, the rows stay, and these become null. */
+  readonly texts: readonly string[];
   wants(recorded: Recorded): boolean;
   /** Gets the wanted transactions of many blocks at once, before their rows are written. */
   fill(rows: Rows<C>, transactions: readonly Recorded[], call: AskNode): Promise<void>;

@@ -44,6 +44,13 @@ export const migrate = (db: Database, { tables, ...migration }: Migration): Prom
         cursors.set(name, { ...cursor, version });
         continue;
       }
+      if (columns.length > 0 && cursor && table.lookUp && ofFixed!.height >= 0) {
+        const cleared = table.lookUp.texts.map(column => `${quoted(column)} = NULL`);
+        await extend(db, table, columns);
+        await db.execute(`UPDATE ${db.nameOf(table)} SET ${cleared.join(', ')}`);
+        cursors.set(name, { ...cursor, version });
+        continue;
+      }
       const start = declared
         ? { height: declared.firstHeight - 1, block_id: await migration.parentOf(declared.firstHeight) }
         : ofFixed!;

@@ -41,7 +41,7 @@ const runsContract = ({ transaction }: Recorded): boolean =>
 
 const calls = table({
   name: 'contract_calls',
-  version: 1,
+  version: 2,
   text: `Calls and deployments of contracts, also failed ones. Without an ABI, names are null. ${FROM_THEN_ON}`,
   columns: {
     ...PLACE,
@@ -58,6 +58,7 @@ const calls = table({
   key: ['height', 'transaction_index', 'operation_index'],
   indexed: ['address'],
   lookUp: {
+    texts: ['text', 'error_text'],
     wants: runsContract,
     async fill(rows, transactions, call) {
       const all = transactions.flatMap(recorded =>
@@ -86,7 +87,7 @@ const calls = table({
 
 const logs = table({
   name: 'contract_logs',
-  version: 1,
+  version: 2,
   text: `The rows of \`evm_logs\` that an ABI describes, with the same key. ${FROM_THEN_ON}`,
   columns: {
     ...PLACE,
@@ -99,6 +100,7 @@ const logs = table({
   key: ['height', 'transaction_index', 'log_index'],
   indexed: ['address'],
   lookUp: {
+    texts: ['text'],
     wants: runsContract,
     async fill(rows, transactions, call) {
       const all = transactions.flatMap(({ height, index, time, transaction, receipt }) =>

@@ -269,6 +269,11 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
     await ledger.send(ledger.admin, operationOf(callContract, { to: null, data: Uint8Array.of(0) }));
     await exportWith(db, { tables: [heights, ...sourcesTables], rpc: { ...ledger.rpc, call } });
     expect(await rowsOf(db, 'contract_calls')).toMatchObject([{ height: height + 1, succeeded: true, name: null }]);
+
+    await db.query("UPDATE contract_calls SET text = 'amount: 5.00 QRT'");
+    const later = sourcesTables.map(each => ({ ...each, version: each.version + 1 }));
+    await exportWith(db, { tables: [heights, ...later], rpc: { ...ledger.rpc, call } });
+    expect(await rowsOf(db, 'contract_calls')).toMatchObject([{ height: height + 1, text: null }]);
   });
 
   it('refuses a database of another network or history, and a table that is not its own', async () => {
