@@ -77,6 +77,7 @@ export async function convert(sources: Sources, output: Pick<Output, 'progress'>
   const moved = erc20.map(token => movedToken(token, calls, addresses, options, output));
   // A second run only writes the state file again, for a network that may have begun.
   if (!genesis.evm?.state) {
+    if (!options.withoutDelegations) checkNoDelegations(undelegated.filter(address => !withoutCode.includes(address)));
     for (const account of accounts) checkNonce(account, genesis);
     checkSpendable({ accounts, addresses, hasKey, calls, options }, output);
   }
@@ -101,6 +102,15 @@ const codeOf = (dump: Dump, { codeHash }: DumpedAccount): Bytes | null => codeHa
 
 /** The ledger has no transactions that could change or end a delegation, and the key alone controls the address. */
 const isDelegation = (code: Bytes | null): boolean => code?.length === 23 && hexOf(code).startsWith('0xef0100');
+
+function checkNoDelegations(addresses: readonly Hex[]): void {
+  if (addresses.length > 0)
+    throw new FaultError({
+      code: 'DELEGATIONS_LOST',
+      message: `${addresses.length} addresses, such as ${addresses[0]}, have a delegation (EIP-7702), which cannot be imported`,
+      hint: 'if their owners have the keys of these addresses, give --without-delegations; else move their funds on the old chain first',
+    });
+}
 
 const isTaken = (address: Hex): boolean => (BigInt(address) < 0x100n ? isPrecompile(address) : isDeadEnd(address));
 

@@ -23,6 +23,7 @@ export interface ImportOptions {
   readonly withoutBalance?: readonly Hex[];
   readonly withoutCode?: readonly Hex[];
   readonly withoutTokens?: readonly Hex[];
+  readonly withoutDelegations?: true;
   readonly withoutAllowances?: boolean;
 }
 
@@ -59,5 +60,6 @@ export const importOptions = (): Option[] => [
   listOption('--without-balance <address>', 'leave out the ether of this address', parseAddress),
   listOption('--without-code <address>', 'leave out the code and storage of this address', parseAddress),
   listOption('--without-tokens <address>', 'give up the tokens of this address, whose code is left out', parseAddress),
+  new Option('--without-delegations', 'go on although addresses have delegations (EIP-7702), which end'),
   new Option('--without-allowances', 'with --erc20, go on although contracts have approved spenders'),
 ];

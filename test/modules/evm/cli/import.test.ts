@@ -247,7 +247,8 @@ it('leaves out what the options name, and delegations', async () => {
     [evmAddressOf(alice.address)]: {},
   });
   const options = ['--without-balance', OWNER, '--without-code', PRECOMPILE, '--deployer', OTHER];
-  const { tree, summary, stderr } = await site().imported(dump, ...options);
+  await expect(site().imported(dump, ...options)).rejects.toThrow('DELEGATIONS_LOST');
+  const { tree, summary, stderr } = await site().imported(dump, ...options, '--without-delegations');
   expect(summary).toMatchObject({ ether: null, tokens: [], contracts: 0, slots: 0, senders: 2, undelegated: [OTHER] });
   expect(stderr).toContain('EIP-7702');
   expect([OWNER, OTHER].map(address => evmAccounts.get(tree, address)!.nonce)).toEqual([3n, 2n]);
