@@ -12,6 +12,7 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["NODE_NEEDED","each validator needs a node of its member to connect with, and blocks may need its vote"],
   ["KEY_OF_NODE","that key identifies a node, and cannot be used to vote"],
   ["KEY_OF_VALIDATOR","that key is for the votes of a validator, and cannot identify a node"],
+  ["LAST_MANAGER","a member that has a validator must keep a manager: let another manager of it send this"],
   ["MEMBER_HAS_VALIDATOR","while a member has a validator, it keeps its vote, and nobody else decides who speaks for it"],
   ["NO_CONSENT","the keys of the account have not consented to this move, or their consent has expired"],
   ["VOTE_NEEDED","only a vote of the validators can appoint an administrator"],

@@ -57,7 +57,8 @@ const run = async (network: UserNetwork, ...args: string[]) =>
 async function lengthenProofs(network: UserNetwork): Promise<void> {
   const home = network.homes[0]!;
   const keyFile = join(home, 'keys', 'validator.key');
-  const rpc = rpcClient({ urls: network.urls });
+  // Once its key is replaced, the node cannot know that it is current.
+  const rpc = rpcClient({ urls: network.urls, consistency: 'local' });
   const wallet = await openWallet(network.directory, 'org0', network);
   await stopNode(home);
   vi.stubEnv('QUORATE_LOG_LEVEL', 'error');
