@@ -103,6 +103,11 @@ export const ERRORS = {
       'wait until then, or have the validators raise budget.bytesPerDay; quorate members budget shows the use; ' +
       'suspending, voting and replacing keys still work, from a reserve for each account',
   },
+  QUORUM_AWAY: {
+    number: LEDGER_REFUSAL,
+    status: 422,
+    hint: 'first start the other validators, or restart a node with its new key; quorate node status shows who is connected',
+  },
   TOO_MANY_SUBSCRIPTIONS: {
     number: -32005,
     status: 429,

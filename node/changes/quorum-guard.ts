@@ -16,15 +16,15 @@ import type { Receipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import { nextBlockTime } from '../clock.ts';
+import { fault } from '../errors.ts';
 import type { ReceiptGuard } from './submissions.ts';
 
 const KIND = /staking\.(bond|unbond|slash)|members\.(removeNode|moveAccount)/;
 
-const QUORUM_AWAY: Fault = {
-  code: 'QUORUM_AWAY',
-  message: 'this would stop the network: afterwards, the validators that run would lack a quorum',
-  hint: 'first start the others, and restart a node with its new key; quorate node status shows who is connected',
-};
+const QUORUM_AWAY: Fault = fault(
+  'QUORUM_AWAY',
+  'this would stop the network: afterwards, the validators that run would lack a quorum',
+);
 
 export interface RunningNode {
   readonly key: PublicKey;
