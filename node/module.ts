@@ -6,7 +6,7 @@
 // What a module declares, and the ports that it gets.
 
 export type { Polling } from './changes/poll.ts';
-export type { ReceiptGuard } from './changes/submissions.ts';
+export type { ReceiptGuard } from './intake/receipt-guard.ts';
 export type {
   BlockIndex,
   BlockIndexReader,

@@ -117,7 +117,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
       '(node|consensus|ledger|explorer)/',
       'client/(api|follow-changes|transactions/outcome|reading/(transfers|event-filter)|rpc/(node-url|consistency|response-size|timer)|text/(amount|decode-text|duration|timestamp)).ts',
       'client/(vault/\\w+|wallet/(signing-key|vault-reference)).ts',
-      'modules/(evm/client/encoded|installed/client/upgrade-trial|sources/client/(amounts|questions)).ts',
+      'modules/(evm/client/encoded|sources/client/(amounts|questions)).ts',
       'modules/(\\w+/)?(rules|abi|api|indexes|replication|settings|solidity)',
       'modules/installed/(realm|bundle)/',
     ),

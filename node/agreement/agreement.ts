@@ -2,10 +2,10 @@
 import type { Status } from '../../consensus/core.ts';
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
-import type { QuorumGuard } from '../changes/quorum-guard.ts';
 import type { UplinkCapacity } from '../intake/pacer.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { Network } from '../network/network.ts';
+import type { QuorumGuard } from '../proposer/quorum-guard.ts';
 import type { Pauses } from '../read-index/pause-watch.ts';
 import type { ReadIndex } from '../read-index/read-index.ts';
 import type { Signer } from '../signer/signer.ts';

@@ -2,19 +2,12 @@
 
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
-import type { Receipt } from '../../ledger/types/receipt.ts';
+import type { ReceiptGuard } from '../intake/receipt-guard.ts';
 import type { Submitter } from '../rpc/ports.ts';
 import type { CallerId } from '../scheduling/caller.ts';
 
 type Submit = Submitter['submit'];
 type Check = (bytes: Bytes, caller: CallerId) => Promise<Fault | null>;
-
-/** Refuses a client's transaction for what it would do. That changes no result. */
-export interface ReceiptGuard {
-  /** Matches the kinds of the operations that it may refuse; null while there are none. Must be quick. */
-  kinds(): RegExp | null;
-  refusalOf(simulated: Receipt): Promise<Fault | null>;
-}
 
 /** Checks those whose bytes match one of `kinds`, in order, with one check of `createCheck` for each submission. */
 export function guardSubmissions(submit: Submit, kinds: () => readonly RegExp[], createCheck: () => Check): Submit {

@@ -5,9 +5,9 @@ import { memberId } from '../../types/ids.ts';
 import { roleSet } from '../roles.ts';
 import { accounts, holders, putAccount } from './account.ts';
 import { noteAccount } from './confirmation.ts';
-import { noteManager } from './last-manager.ts';
 import { members, missingRoles } from './member.ts';
 import { isRepresentative, makesAdministrator, mayManage, startRepresentativeChange } from './permissions.ts';
+import { noteManager } from './stepping-down.ts';
 
 /** Adds an account to a member. Its address is derived from its keys. */
 export const addAccount = operation({

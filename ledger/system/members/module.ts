@@ -7,7 +7,6 @@ import { addPrefix } from './add-prefix.ts';
 import { formerAccounts, founding, unconfirmed } from './confirmation.ts';
 import { moves } from './consent.ts';
 import { delegate } from './delegate.ts';
-import { latestManager } from './last-manager.ts';
 import { administratorCount, members as membersEntries, voterCount } from './member.ts';
 import { moveAccount } from './move-account.ts';
 import { nodes } from './network-node.ts';
@@ -15,6 +14,7 @@ import { delegations, prefixIndex, prefixTrie } from './prefixes.ts';
 import { removeNode } from './remove-node.ts';
 import { removePrefix } from './remove-prefix.ts';
 import { rotateKeys } from './rotate-keys.ts';
+import { latestManager } from './stepping-down.ts';
 import { updateAccount } from './update-account.ts';
 import { updateMember } from './update-member.ts';
 

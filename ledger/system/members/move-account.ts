@@ -9,7 +9,6 @@ import { stakes } from '../staking/stake.ts';
 import { accounts, putAccount } from './account.ts';
 import { noteChangedAccount } from './confirmation.ts';
 import { consents, incrementMoveCount, verifyConsents } from './consent.ts';
-import { mayLackManager, noteManager } from './last-manager.ts';
 import { members, missingRoles } from './member.ts';
 import {
   hasNoVoter,
@@ -18,6 +17,7 @@ import {
   mayManage,
   startRepresentativeChange,
 } from './permissions.ts';
+import { mayLackManager, noteManager } from './stepping-down.ts';
 
 /** Beside that of its bytes, which alone would allow a second of secp256k1 in one transaction. */
 const CONSENT_WEIGHT = 512;

@@ -4,7 +4,6 @@ import { bool, struct } from '../../types/codec.ts';
 import { roleSet } from '../roles.ts';
 import { accounts, putAccount } from './account.ts';
 import { noteChangedAccount } from './confirmation.ts';
-import { mayLackManager, noteManager } from './last-manager.ts';
 import { members, missingRoles } from './member.ts';
 import {
   hasNoVoter,
@@ -13,6 +12,7 @@ import {
   mayManage,
   startRepresentativeChange,
 } from './permissions.ts';
+import { mayLackManager, noteManager } from './stepping-down.ts';
 
 /** Sets the roles of an account, and suspends or reactivates it. */
 export const updateAccount = operation({

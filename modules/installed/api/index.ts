@@ -1,7 +1,7 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import type { ModuleApi } from '../../../node/module.ts';
 import { hostIn } from '../bundle/folder.ts';
-import { createTrial } from '../client/upgrade-trial.ts';
+import { createTrial } from '../bundle/upgrade-trial.ts';
 import type { LoadedModule } from '../realm/load.ts';
 import { type Installations, startInstallations } from './installations.ts';
 import { installedKinds } from './kinds.ts';

@@ -37,9 +37,9 @@ import {
 import { collections } from '../../collections/rules/module.ts';
 import { kv } from '../../kv/rules/module.ts';
 import { supply } from '../../supply/rules/module.ts';
+import { createTrial } from '../bundle/upgrade-trial.ts';
 import type { Query } from '../client/definitions.ts';
 import { upgradeUnsafe } from '../client/upgrade.ts';
-import { createTrial } from '../client/upgrade-trial.ts';
 import type { LoadedModule, QueryFailure } from '../realm/load.ts';
 
 const MEMBERS = ['org0', 'org1', 'org2', 'org3'] as const;

@@ -2,10 +2,10 @@
  * Whether the next version of a module makes the same keys. No trial can show that, as the state lacks the parts that a
  * key was made of. So the code must stay the same: each key function, and all that it refers to.
  */
-import type { CallExpression, Identifier, Program } from 'acorn';
-import { CONTRACT, readBundle } from '../bundle/format.ts';
+
 import { type Parsed, parseFile } from '../realm/parse.ts';
-import { type AnyNode, declaredBy, isFunction, lineOf, nodesOf } from '../realm/syntax.ts';
+import { type AnyNode, declaredBy, isFunction, lineOf, type NodeOf, nodesOf } from '../realm/syntax.ts';
+import { CONTRACT, readBundle } from './format.ts';
 
 interface Code {
   readonly file: Parsed;
@@ -13,7 +13,7 @@ interface Code {
 }
 
 interface Call extends Code {
-  readonly node: CallExpression;
+  readonly node: NodeOf<'CallExpression'>;
   /** The definition that contains it. */
   readonly within: Code;
 }
@@ -27,7 +27,7 @@ const mentions = (node: AnyNode, name: string): boolean =>
 
 /** The statements of a file, with each variable by itself. */
 const definitionsIn = (file: Parsed): Code[] =>
-  (file.program as Program).body
+  (file.program as NodeOf<'Program'>).body
     .map(node => (node.type === 'ExportNamedDeclaration' ? (node.declaration ?? node) : node))
     .flatMap((node): AnyNode[] => (node.type === 'VariableDeclaration' ? node.declarations : [node]))
     .map(node => ({ file, node }));
@@ -37,6 +37,15 @@ function defines({ node }: Code, name: string): boolean {
   if (node.type === 'VariableDeclarator') return declaredBy(node).includes(name);
   // Any other statement may change the value.
   return !/^(Import|Export)/.test(node.type) && mentions(node, name) && !declaredIn(node).includes(name);
+}
+
+/** A text is the same whether a template or + joins its pieces. Null for other code. */
+function piecesOf(node: AnyNode): unknown[] | null {
+  if (node.type === 'Literal') return typeof node.value === 'string' ? [node.value] : null;
+  if (node.type === 'TemplateLiteral')
+    return node.quasis.flatMap(({ value }, i) => [value.cooked || [], node.expressions[i] ?? []].flat());
+  if (node.type !== 'BinaryExpression' || node.operator !== '+') return null;
+  return piecesOf(node.left)?.concat(piecesOf(node.right) ?? [node.right]) ?? null;
 }
 
 /** Returns the key functions of a bundle by their code, without layout and the names of variables. */
@@ -50,11 +59,11 @@ function keyFunctionsOf(bundle: string): Map<string, Code> {
 
   /** What the realm provides is known by its name. */
   function resolve(file: Parsed, name: string): readonly Code[] | string {
-    for (const node of (file.program as Program).body) {
+    for (const node of (file.program as NodeOf<'Program'>).body) {
       if (node.type !== 'ImportDeclaration') continue;
       const specifier = node.specifiers.find(({ local }) => local.name === name);
       if (specifier === undefined) continue;
-      const imported = specifier.type === 'ImportSpecifier' ? (specifier.imported as Identifier).name : '*';
+      const imported = specifier.type === 'ImportSpecifier' ? (specifier.imported as NodeOf<'Identifier'>).name : '*';
       if (node.source.value === CONTRACT) return imported;
       const named = definitions.filter(each => defines(each, imported));
       return named.length > 0 ? named : definitions.filter(each => each.file !== file);
@@ -72,10 +81,12 @@ function keyFunctionsOf(bundle: string): Map<string, Code> {
       text += JSON.stringify(node, function (this: { readonly computed?: boolean }, field, value) {
         if (LAYOUT.includes(field)) return undefined;
         if (typeof value === 'bigint') return String(value);
+        const pieces = value?.type && piecesOf(value);
+        if (pieces) return { pieces };
         if (value?.type !== 'Identifier' || (/^(key|property)$/.test(field) && !this.computed)) return value;
         if (own.includes(value.name)) return own.indexOf(value.name);
         const found = resolve(file, value.name);
-        return typeof found === 'string' ? found : found.map(placeOf);
+        return typeof found === 'string' ? { name: found } : found.map(placeOf);
       });
     }
     return text;
@@ -83,7 +94,7 @@ function keyFunctionsOf(bundle: string): Map<string, Code> {
 
   function calleeOf({ file, node: { callee } }: Call): readonly Code[] | string {
     if (callee.type === 'Identifier') return resolve(file, callee.name);
-    return callee.type === 'MemberExpression' ? ((callee.property as Identifier).name ?? '') : '';
+    return callee.type === 'MemberExpression' ? ((callee.property as NodeOf<'Identifier'>).name ?? '') : '';
   }
 
   /** In a function that makes entries, the code can use its variables. Then each call of that is a key function. */

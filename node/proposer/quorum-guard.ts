@@ -17,7 +17,7 @@ import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transa
 import { totalPower } from '../../ledger/types/validator.ts';
 import { nextBlockTime } from '../clock.ts';
 import { fault } from '../errors.ts';
-import type { ReceiptGuard } from './submissions.ts';
+import type { ReceiptGuard } from '../intake/receipt-guard.ts';
 
 const KIND = /staking\.(bond|unbond|slash)|members\.(removeNode|moveAccount)/;
 

@@ -2,9 +2,9 @@
 import { binaryStoredValue } from '../../../ledger/module/installed.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
+import { exampleProblem, type Next, successorOf, upgradeProblem } from '../client/upgrade.ts';
 import { type DeclaredEntry, type Example, hasForm } from '../rules/declarations.ts';
-import { exampleProblem, type Next, successorOf, upgradeProblem } from './upgrade.ts';
-import { keysProblem } from './upgrade-keys.ts';
+import { keysProblem } from './key-functions.ts';
 
 export interface Version extends Next {
   readonly bundle: string;
