@@ -36,7 +36,7 @@ export interface Change {
   readonly rulesVersion: number;
 }
 
-type Standing = Pick<Account, 'member' | 'roles' | 'suspended'>;
+export type Standing = Pick<Account, 'member' | 'roles' | 'suspended'>;
 
 const isActive = ({ roles, suspended }: Standing): boolean => !suspended && roles.includes('submit');
 

@@ -5,10 +5,9 @@ import { MANAGERS_KEPT } from '../../rules-version.ts';
 import { type Address, address } from '../../types/address.ts';
 import type { MemberId } from '../../types/ids.ts';
 import { hasManagerRoles } from '../roles.ts';
-import { type Account, accounts } from './account.ts';
+import { accounts } from './account.ts';
+import type { Standing } from './confirmation.ts';
 import { hasValidator } from './permissions.ts';
-
-type Standing = Pick<Account, 'member' | 'roles' | 'suspended'>;
 
 export const latestManager = entry(address, (member: MemberId) => `members/manager/${member}`);
 
