@@ -46,11 +46,15 @@ const OWN_HOST = `n${randomBytes(8).toString('hex')}.localhost`;
 
 const isEncrypted = (request: IncomingMessage): boolean => Reflect.get(request.socket, 'encrypted') === true;
 
+const isSecure = (request: IncomingMessage): boolean =>
+  isEncrypted(request) || request.headers.origin?.startsWith('https:') === true;
+
 /** With TLS, whoever has a certificate for the host could pose as this node anyway. */
-const isBrowserOnSharedHost = (request: IncomingMessage): boolean =>
-  request.headers['sec-fetch-mode'] === 'navigate' &&
-  !isEncrypted(request) &&
-  isLoopbackName(hostName(request.headers.host ?? '') ?? '');
+const isOnSharedHost = (request: IncomingMessage): boolean =>
+  !isSecure(request) && isLoopbackName(hostName(request.headers.host ?? '') ?? '');
+
+const moveToOwnHost = (reply: FastifyReply, next: string): FastifyReply =>
+  reply.redirect(`http://${OWN_HOST}:${portOf(reply.request.raw) ?? 80}${ownPage(next)}`, 303);
 
 export function cookieToken(request: IncomingMessage): string | null {
   const start = `${cookieName(request)}=`;
@@ -60,14 +64,13 @@ export function cookieToken(request: IncomingMessage): string | null {
 
 /** An empty token deletes the cookie. */
 function setCookie({ raw }: FastifyRequest, reply: FastifyReply, token: string): void {
-  const isSecure = isEncrypted(raw) || raw.headers.origin?.startsWith('https:');
-  const attributes = ['Path=/', 'HttpOnly', 'SameSite=Lax', isSecure && 'Secure', token === '' && 'Max-Age=0'];
+  const attributes = ['Path=/', 'HttpOnly', 'SameSite=Lax', isSecure(raw) && 'Secure', token === '' && 'Max-Age=0'];
   reply.header('set-cookie', [`${cookieName(raw)}=${token}`, ...attributes.filter(Boolean)].join('; '));
 }
 
 function sendSignIn(reply: FastifyReply, reason: Fault, next: string): FastifyReply {
   const { raw } = reply.request;
-  if (isBrowserOnSharedHost(raw)) return reply.redirect(`http://${OWN_HOST}:${portOf(raw) ?? 80}${ownPage(next)}`, 303);
+  if (raw.headers['sec-fetch-mode'] === 'navigate' && isOnSharedHost(raw)) return moveToOwnHost(reply, next);
   beginError(reply, reason);
   return reply.type('text/html; charset=utf-8').send(signInPage(reason, next));
 }
@@ -110,6 +113,7 @@ export function serveSignIn(app: FastifyInstance, guard: Guard, applicantOf: App
     const form = new URLSearchParams(String(request.body ?? ''));
     const next = ownPage(form.get('next'));
     if (guard.isPlainPage(request.raw)) return sendSignIn(reply, plainTokenFault(), next);
+    if (isOnSharedHost(request.raw)) return moveToOwnHost(reply, next);
     const token = bareToken(form.get('token') ?? '');
     const verdict = await guard.check(request.raw, token, () => applicantOf(request, reply));
     const reason = verdict.ok ? scopeFault(verdict.value, 'read') : verdict.error;

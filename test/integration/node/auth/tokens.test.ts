@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { exportSPKI, SignJWT, UnsecuredJWT } from 'jose';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
@@ -354,8 +355,21 @@ test('the library and commands give a token only to the nodes that it is for', a
 
 describe('the explorer', () => {
   const asBrowser = { accept: 'text/html' };
-  const signIn = (url: string, form: Record<string, string>) =>
-    fetch(`${url}/sign-in`, { method: 'POST', body: new URLSearchParams(form), redirect: 'manual' });
+  const post = { method: 'POST', redirect: 'manual' } as const;
+  async function signIn(url: string, form: Record<string, string>) {
+    const sent = request(`${url}/sign-in`, { method: 'POST', headers: { host: `own.localhost:${new URL(url).port}` } });
+    const [response] = await once(sent.end(String(new URLSearchParams(form))), 'response');
+    return new Response(await text(response), { status: response.statusCode, headers: response.headers });
+  }
+
+  test('sets no cookie for a name that all ports of this machine share', async () => {
+    const { url, sign } = await setUp();
+    const { headers } = await fetch(`${url}/sign-in`, { ...post, body: new URLSearchParams({ token: await sign() }) });
+    expect([headers.get('set-cookie'), headers.get('location')]).toEqual([
+      null,
+      expect.stringContaining('.localhost:'),
+    ]);
+  });
 
   test('asks for a token, and keeps it in a cookie that opens only pages', async () => {
     const { url, sign } = await setUp();
@@ -368,7 +382,7 @@ describe('the explorer', () => {
     const cookie = `other=1; ${signedIn.headers.get('set-cookie')!.split(';')[0]}`;
     expect(await (await fetch(`${url}/block/1`, { headers: { ...asBrowser, cookie } })).text()).toContain('Sign out');
     expect(await callWith(url, null, 'chain_getStatus', { headers: { cookie } })).toBe('401 AUTH_TOKEN_MISSING');
-    const signedOut = await fetch(`${url}/sign-out`, { method: 'POST', redirect: 'manual' });
+    const signedOut = await fetch(`${url}/sign-out`, post);
     expect(signedOut.headers.get('set-cookie')).toMatch(/^quorate-\d+=; .*Max-Age=0/);
   });
 
