@@ -1,7 +1,9 @@
 /** Puts a check before the intake, for the few transactions that need it. */
 
 import type { Bytes } from '../../ledger/types/bytes.ts';
+import { decodeTrusted } from '../../ledger/types/codec.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
+import { transaction } from '../../ledger/types/transaction.ts';
 import type { ReceiptGuard } from '../intake/receipt-guard.ts';
 import type { Submitter } from '../rpc/ports.ts';
 import type { CallerId } from '../scheduling/caller.ts';
@@ -35,8 +37,9 @@ export function guardReceipts(
   const check: Check = async (bytes, caller) => {
     const receipt = await simulate(bytes, caller);
     if (!receipt.ok) return null;
+    const { body } = decodeTrusted(transaction, bytes);
     const active = guards().filter(guard => guard.kinds() !== null);
-    const refusals = await Promise.all(active.map(guard => guard.refusalOf(receipt.value)));
+    const refusals = await Promise.all(active.map(guard => guard.refusalOf(receipt.value, body)));
     return refusals.find(refusal => refusal !== null) ?? null;
   };
   const kinds = (): RegExp[] => guards().flatMap(guard => guard.kinds() ?? []);

@@ -3,6 +3,7 @@ import { eventIndex } from '../indexes/event-index.ts';
 import { supplyIndex } from '../indexes/supply-index.ts';
 import { timeIndex } from '../indexes/time-index.ts';
 import { listConflicts } from './conflicts.ts';
+import { guardEarlyAdmissions } from './early-admissions.ts';
 import { serveEpcis } from './epcis/routes.ts';
 import { checkEventIds } from './event-ids.ts';
 import { findEvents } from './find-events.ts';
@@ -22,6 +23,7 @@ export const supplyApi: ModuleApi = {
       ...masterDataMethods(reader),
     ];
   },
+  start: ports => ({ guard: guardEarlyAdmissions(ports), async *answer() {}, async stop() {} }),
   routes: serveEpcis,
   indexes: [eventIndex, timeIndex, supplyIndex],
   subjects: supplySubjects,
