@@ -3,7 +3,7 @@
  * the vote for version 8. A node finds those requests in its blocks, and does not admit a signature that reopens one.
  */
 import { moduleNameOf } from '../../../ledger/module/installed.ts';
-import { APPROVALS_RUN_ONCE } from '../../../ledger/rules-version.ts';
+import { APPROVALS_RUN_ONCE, MODULES_INSTALLED } from '../../../ledger/rules-version.ts';
 import { activeModules } from '../../../ledger/system/validators/module-change.ts';
 import { changedAt } from '../../../ledger/system/validators/proposal.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
@@ -11,13 +11,9 @@ import type { Fault } from '../../../ledger/types/errors.ts';
 import type { Hash, Height } from '../../../ledger/types/ids.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { DAY_MS } from '../../../ledger/types/timestamp.ts';
 import type { ReceiptGuard, ServicePorts } from '../../../node/module.ts';
 import type { LoadedModule } from '../realm/load.ts';
-import { isOnRecord, signedKind } from '../rules/signers.ts';
-
-/** Four times the life of a signature. These blocks are read once after each start, for the first signature. */
-const REMEMBERED_MS = 28 * DAY_MS;
+import { isOnRecord, SIGNATURE_LIFETIME_MS, signedKind } from '../rules/signers.ts';
 
 const isSignature = ({ kind }: LedgerEvent): boolean => kind === signedKind(moduleNameOf(kind));
 
@@ -27,6 +23,12 @@ const alreadyRun = (height: Height): Fault => ({
   hint: 'to run the same payload again, a member that has signed it then has to sign first',
 });
 
+const lacksBlocks = (oldestHeight: Height): Fault => ({
+  code: 'BLOCKS_NEEDED',
+  message: `this node lacks the blocks before height ${oldestHeight}, in which this request may have taken effect`,
+  hint: 'send the first signature of a request to a node that has the blocks of the last seven days',
+});
+
 export function guardLateSignatures(
   { chain, state, scheduler }: ServicePorts,
   find: (hash: Hash) => LoadedModule | null,
@@ -34,9 +36,10 @@ export function guardLateSignatures(
   const signers = new Map<string, readonly string[]>();
   const runs = new Map<string, { readonly height: Height; readonly members: readonly string[] }>();
   const timeAt = (height: Height): number => chain.header(height)?.header.time ?? 0;
-  const since = (): number => timeAt(chain.finalHeight) - REMEMBERED_MS;
   let next: Height | undefined;
   let known: { readonly height: Height; readonly kinds: RegExp | null } | undefined;
+
+  const firstUnrecorded = (): Height => (changedAt.get(state.newest(), String(MODULES_INSTALLED)) ?? 0) + 1;
 
   function lastUnrecorded(): Height {
     const view = state.newest();
@@ -45,15 +48,21 @@ export function guardLateSignatures(
   }
 
   function guardedKinds(): RegExp | null {
-    const last = lastUnrecorded();
-    if (last < chain.oldestHeight || timeAt(last) < since()) return null;
+    if (lastUnrecorded() < firstUnrecorded()) return null;
     const modules = activeModules.get(state.newest()) ?? [];
     const signed = modules.flatMap(({ hash }) => find(hash)?.declarations.operations.filter(o => o.hasSigners) ?? []);
     return signed.length === 0 ? null : new RegExp(signed.map(({ kind }) => RegExp.escape(kind)).join('|'));
   }
 
+  /** Whether a request that this node cannot know of may have run while a signature for it was still expected. */
+  function lacksRecentBlocks(): boolean {
+    const lacking = Math.min(chain.oldestHeight - 1, lastUnrecorded());
+    return lacking >= firstUnrecorded() && timeAt(lacking) + SIGNATURE_LIFETIME_MS >= timeAt(chain.finalHeight);
+  }
+
+  /** Reads each block once after a start, when the first signature arrives. */
   function* readBlocks(): Coroutine<void> {
-    next ??= chain.heightAtTime(since(), chain.oldestHeight, chain.finalHeight);
+    next ??= Math.max(firstUnrecorded(), chain.oldestHeight);
     for (const last = lastUnrecorded(); next <= last; yield) {
       const height = next++;
       for (const { attributes } of (chain.receipts(height) ?? []).flatMap(({ events }) => events.filter(isSignature))) {
@@ -72,11 +81,11 @@ export function guardLateSignatures(
     },
     async refusalOf({ events }) {
       for (const { kind, attributes } of events.filter(isSignature)) {
+        if (isOnRecord(state.newest(), moduleNameOf(kind), attributes.request as Hash)) continue;
         await scheduler.run('call', readBlocks());
         const run = runs.get(attributes.request!);
-        const isLate = run !== undefined && !run.members.includes(attributes.member!);
-        if (isLate && !isOnRecord(state.newest(), moduleNameOf(kind), attributes.request as Hash))
-          return alreadyRun(run.height);
+        if (run === undefined && lacksRecentBlocks()) return lacksBlocks(chain.oldestHeight);
+        if (run !== undefined && !run.members.includes(attributes.member!)) return alreadyRun(run.height);
       }
       return null;
     },
