@@ -52,6 +52,14 @@ async function bundleEntry(entry: string, dir: string): Promise<string[]> {
   return output.flatMap(file => (file.type === 'chunk' ? file.moduleIds : []));
 }
 
+async function bundleExplorer(): Promise<{ file: string; code: string; moduleIds: readonly string[] }> {
+  const { scripts, moduleIds } = await bundleScripts();
+  return { file: 'explorer.json', code: JSON.stringify(scripts), moduleIds };
+}
+
+/** The files that the program reads instead of importing them. */
+const PARTS = [bundleMachine, bundleExplorer];
+
 /** Builds the bundle and replaces `target` with it. Returns the folders of the libraries in it. */
 export async function bundle(target: string): Promise<string[]> {
   const draft = `${target}.${process.pid}`;
@@ -59,14 +67,15 @@ export async function bundle(target: string): Promise<string[]> {
   try {
     const bundled: string[] = [];
     for (const entry of ENTRIES) bundled.push(...(await bundleEntry(entry, draft)));
-    const machine = await bundleMachine();
-    writeFileSync(join(draft, 'evm.js'), machine.code);
-    const explorer = await bundleScripts();
-    writeFileSync(join(draft, 'explorer.json'), JSON.stringify(explorer.scripts));
+    for (const bundlePart of PARTS) {
+      const { file, code, moduleIds } = await bundlePart();
+      writeFileSync(join(draft, file), code);
+      bundled.push(...moduleIds);
+    }
     // Date the bundle to the start of the build, so that a source saved during the build counts as newer.
     utimesSync(join(draft, 'main.js'), began, began);
     replaceDirectory(target, draft);
-    return librariesOf([...bundled, ...machine.moduleIds, ...explorer.moduleIds]);
+    return librariesOf(bundled);
   } finally {
     rmSync(draft, { recursive: true, force: true });
   }

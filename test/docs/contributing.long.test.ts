@@ -36,7 +36,7 @@ test('the example of a module compiles, passes its test, and is in the reference
   list('modules/api.ts', 'notesApi', './notes/api.ts');
 
   runNode(copy, ['generate/main.ts']);
-  runNode(copy, ['node_modules/typescript/bin/tsc']);
+  runNode(copy, ['node_modules/typescript/bin/tsc', '--project', 'tsconfig.shipped.json', '--preserveSymlinks']);
   runNode(copy, ['node_modules/vitest/vitest.mjs', 'run', 'test/modules/notes']);
   expect(read('docs/reference/modules/notes.md')).toContain('`SAME_NOTICE`');
   expect(read('client/api.ts')).toContain('notes_get');

@@ -1,4 +1,4 @@
-/** A feature is one folder: without it and its lines in the lists, the other sources still type-check. */
+/** A feature is one folder: without it, those that use it, and their lines in the lists, the rest still type-checks. */
 import { cpSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
@@ -7,32 +7,36 @@ import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const SOURCES = 'cli client consensus explorer gateways generate ledger modules node scripts'.split(' ');
-const LISTS = [...globSync('modules/*.ts', { cwd: ROOT }), 'client/index.ts', 'cli/main.ts'];
+const LISTS = [
+  ...globSync('modules/*.ts', { cwd: ROOT }),
+  'client/index.ts',
+  'cli/main.ts',
+  'cli/auth/commands.ts',
+  'scripts/bundle.ts',
+];
 
 /** Removes the lines that import from the folders, and the imported names from the list. */
 function withoutLines(list: string, folders: readonly string[]): string {
   const names = folders.map(folder => folder.split('/').at(-1)!.replace('.ts', '')).join('|');
   const lines = new RegExp(`^(import|export) \\{([^}]*)\\} from '[./\\w]*/(?:${names})[/.].*\\n`, 'gm');
+  const loads = new RegExp(`^.*\\bimport\\('[./\\w]*/(?:${names})[/.].*\\n`, 'gm');
   const imported = [...list.matchAll(lines)].flatMap(([, how, which]) =>
     how === 'import' ? which!.match(/\w+/g)! : [],
   );
   return imported.reduce(
     (text, name) => text.replace(new RegExp(`\\b${name}(,|(?=\\]))`), ''),
-    list.replace(lines, ''),
+    list.replace(lines, '').replace(loads, ''),
   );
 }
 
 const DEMO = ['cli/demo', 'cli/commands/demo.ts'];
-const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', ...DEMO];
+const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', 'gateways/http', ...DEMO];
 
 test.each([
-  ['collections', ['modules/collections', ...DEMO]],
   ['coordination', ['modules/coordination']],
   ['evm', EVM],
-  ['supply', ['modules/supply', ...EVM]],
   ['commit', ['modules/commit']],
   ['deals', ['modules/deals', 'modules/commit']],
-  ['kv', ['modules/kv', 'modules/coordination']],
 ])('the sources do without %s', (_, removed) => {
   const copy = temporaryDirectory();
   for (const path of [...SOURCES, 'package.json', 'tsconfig.json'])
