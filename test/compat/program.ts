@@ -30,3 +30,9 @@ export async function call<T>(url: string, method: string, params: object = {}):
   if (error) throw new Error(`${method}: ${JSON.stringify(error)}`);
   return result;
 }
+
+/** Runs a command on the network in `net`. Words are separated by spaces, and `_` stands for a space within one. */
+export async function runLine(quorate: Program, url: string, line: string) {
+  const words = line.split(' ').map(word => word.replaceAll('_', ' '));
+  return JSON.parse(await quorate(...words, '--home', 'net', '--rpc', url, '--json'));
+}
