@@ -28,6 +28,9 @@ export interface FloodTask {
   readonly attackers: readonly string[];
 }
 
+/** How many of the attacking nodes are connected, until the flood begins. */
+export type FloodReport = number | 'flooding';
+
 const STRANGER_ADDRESSES = 32;
 const DIAL_INTERVAL_MS = 2_000 / CONNECTIONS_PER_HOST_PER_SECOND_MAX;
 
@@ -62,6 +65,7 @@ async function floodAsMember({ attackers, flood }: FloodTask, victim: Endpoint):
   const floods = [];
   for (const each of attackers) {
     floods.push(await connect(loadHome(each, {}), tcpAddress(victim), flood));
+    process.send!(floods.length);
     await sleep(DIAL_INTERVAL_MS);
   }
   for (const start of floods) void start();

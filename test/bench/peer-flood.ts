@@ -24,9 +24,10 @@ export async function benchPeerFlood(
   progress: BenchProgress,
 ): Promise<BenchResult> {
   const points = [];
-  for (const flood of Object.keys({ ...PEER_FLOODS, ...STRANGER_FLOODS })) {
-    const onProgress = (done: number) => progress(`Flood: ${flood}`, done, seconds);
-    points.push({ flood, ...(await measureFlood(flood, seconds, onProgress)) });
+  const floods = Object.keys({ ...PEER_FLOODS, ...STRANGER_FLOODS });
+  for (const [i, flood] of floods.entries()) {
+    const ofFlood: BenchProgress = (step, ...done) => progress(`${i + 1}/${floods.length} ${flood}: ${step}`, ...done);
+    points.push({ flood, ...(await measureFlood(flood, seconds, ofFlood)) });
   }
   const value = Math.max(...points.map(each => each.p50Ms));
   const limit = points[0]!.p50Ms;
@@ -34,8 +35,8 @@ export async function benchPeerFlood(
   return { name: 'peer-flood', value, unit: 'ms', ratio: rounded(limit / value, 3), limit, figures };
 }
 
-async function measureFlood(flood: string, seconds: number, onProgress: (done: number) => void) {
-  onProgress(0);
+async function measureFlood(flood: string, seconds: number, progress: BenchProgress) {
+  progress('starting', 0, 1);
   const observers = new Array<number>(MEMBER_NODES_MAX - 1).fill(VALIDATORS);
   await using network = await startBenchNetwork({ validators: VALIDATORS, observers, senders: 100, isStopped: true });
   // The observers belong to the member of the first validator.
@@ -43,10 +44,14 @@ async function measureFlood(flood: string, seconds: number, onProgress: (done: n
   const attackers = network.nodes.filter(each => !honest.includes(each)).map(each => each.home);
   const victim = honest[0]!;
   await Promise.all(honest.map(each => catchUp(each, 1, START_TIMEOUT_MS, () => {})));
-  const stop = await startPeerFlood({ flood, victim: victim.home, attackers });
+  const stop = await startPeerFlood({ flood, victim: victim.home, attackers }, count =>
+    progress('connecting', count, attackers.length),
+  );
   try {
     const plan = { perSecond: SAMPLED_PER_SECOND, seconds, sampledPerSecond: SAMPLED_PER_SECOND };
-    const { finality, metrics } = await runSteadyLoad({ ...network, nodes: [victim] }, plan, onProgress);
+    const { finality, metrics } = await runSteadyLoad({ ...network, nodes: [victim] }, plan, done =>
+      progress('flooding', done, seconds),
+    );
     return {
       p50Ms: finality.p50Ms,
       maxMs: finality.maxMs,

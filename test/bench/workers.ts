@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { FloodTask } from './peer-flood-worker.ts';
+import type { FloodReport, FloodTask } from './peer-flood-worker.ts';
 import type { LoadReply, LoadReport, LoadStart, LoadTask } from './rpc-load-worker.ts';
 
 /** `name` is a file in this folder, without its extension. */
@@ -13,10 +13,13 @@ const start = (name: string, args: readonly string[] = [], execArgv: string[] = 
 export const runWorker = <Report>(name: string, task: object = {}, execArgv?: string[]): Promise<Report> =>
   nextMessage(start(name, [JSON.stringify(task)], execArgv));
 
+/** A worker that takes longer to begin or to end hangs. */
+const WORKER_TIMEOUT_MS = 60_000;
+
 /** Resolves with the next message from a process. Rejects if the process exits first. */
 function nextMessage<T>(child: ChildProcess): Promise<T> {
   return new Promise((resolve, reject) => {
-    const exited = () => reject(new Error('a worker process of the benchmark exited too early'));
+    const exited = () => reject(new Error('a worker process of the benchmark exited too early, or did not answer'));
     child.once('exit', exited);
     child.once('message', message => {
       child.off('exit', exited);
@@ -25,12 +28,19 @@ function nextMessage<T>(child: ChildProcess): Promise<T> {
   });
 }
 
+/** Kills the process unless it does what is awaited in time. */
+async function within<T>(timeoutMs: number, child: ChildProcess, awaited: Promise<T>): Promise<T> {
+  using _ = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
+  return await awaited;
+}
+
 /** Disconnects from a process, which makes it exit, and waits for that. */
 async function end(child: ChildProcess): Promise<void> {
-  const exit = child.exitCode === null ? once(child, 'exit') : null;
   // The process may have exited already: Ctrl-C reaches all processes of a terminal.
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const exit = once(child, 'exit');
   if (child.connected) child.disconnect();
-  await exit;
+  await within(WORKER_TIMEOUT_MS, child, exit);
 }
 
 export interface LoadProcess {
@@ -54,10 +64,14 @@ export function startLoad(options: LoadStart): LoadProcess {
 }
 
 /** Resolves once the flood has begun, with a function that ends it. */
-export async function startPeerFlood(task: FloodTask): Promise<() => Promise<void>> {
+export async function startPeerFlood(
+  task: FloodTask,
+  onConnected: (count: number) => void,
+): Promise<() => Promise<void>> {
   const child = start('peer-flood-worker');
   child.send(task);
-  await nextMessage(child);
+  const next = () => within(WORKER_TIMEOUT_MS, child, nextMessage<FloodReport>(child));
+  for (let report = await next(); report !== 'flooding'; report = await next()) onConnected(report);
   return () => end(child);
 }
 
