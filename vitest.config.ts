@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { slowestFiles } from './test/support/slowest-files.ts';
+import { summary } from './test/support/summary.ts';
 import { TEST_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './test/support/timeouts.ts';
 
 export const LONG_FILES = 'test/**/*.long.test.ts';
@@ -48,6 +48,6 @@ export default defineConfig({
     // Many tests start several processes, so each worker gets two cores. But many wait, so fewer leave cores idle.
     maxWorkers: Math.max(3, Math.floor(availableParallelism() / 2)),
     sequence: { sequencer: NetworksFirst },
-    reporters: ['default', slowestFiles],
+    reporters: ['default', summary],
   },
 });

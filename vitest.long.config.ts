@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { slowestFiles } from './test/support/slowest-files.ts';
+import { summary } from './test/support/summary.ts';
 import { TEST_TIMEOUT_MS, TIMEOUT_SCALE, WAIT_TIMEOUT_MS } from './test/support/timeouts.ts';
 import { LONG_FILES, SETUP } from './vitest.config.ts';
 
@@ -17,11 +17,12 @@ export default defineConfig({
   test: {
     include: [LONG_FILES, ...partlyLong],
     env: { TEST_LONG: 'true', TEST_TIMEOUT_SCALE: String(SCALE * TIMEOUT_SCALE) },
+    globalSetup: 'test/support/install.ts',
     setupFiles: SETUP,
     testTimeout: SCALE * TEST_TIMEOUT_MS,
     hookTimeout: SCALE * TEST_TIMEOUT_MS,
     expect: { poll: { timeout: SCALE * WAIT_TIMEOUT_MS } },
     fileParallelism: false,
-    reporters: ['default', slowestFiles],
+    reporters: ['default', summary],
   },
 });

@@ -8,6 +8,7 @@ import { readiness } from '../../cli/network/readiness.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { startCollection } from '../modules/collections/e2e/network.ts';
+import { needs } from '../support/needs.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';
 import { makePayment } from './load.ts';
@@ -69,12 +70,13 @@ function tryWrite(file: number, chunk: Buffer): boolean {
   }
 }
 
-const isMountable = canMount();
+const MOUNTING = needs('the right to mount a file system', canMount());
 const title =
   'a node with a full disk reports DISK_FULL and exits; once there is space, it starts again and catches up';
 
-it.runIf(isMountable)(
-  isMountable ? title : `${title} (skipped: this machine does not permit mounting a tmpfs)`,
+it(
+  title,
+  MOUNTING,
   async context => {
     const network = await createTestNetwork(context, { senders: 2 });
     const { nodes } = network;
@@ -108,7 +110,7 @@ it.runIf(isMountable)(
   300_000,
 );
 
-it.runIf(isMountable)('a node whose collections have no space is not ready, until there is some', async context => {
+it('a node whose collections have no space is not ready, until there is some', MOUNTING, async context => {
   const network = await startCollection(context, 2);
   const node = network.nodes[0]!;
   const database = join(node.home, 'data', 'module-collections');

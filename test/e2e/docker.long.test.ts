@@ -1,7 +1,9 @@
 /** Runs docker/compose.yaml as its comments say. Requires Docker with compose, and the ports of the default network. */
-import { execFileSync } from 'node:child_process';
+
+import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { needs } from '../support/needs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const FILE = join(ROOT, 'docker/compose.yaml');
@@ -14,16 +16,13 @@ const compose = (...args: readonly string[]): string =>
   });
 const removeAll = () => compose('down', '--volumes');
 
-beforeAll(() => {
-  removeAll();
-  execFileSync('docker', ['build', '--file', 'docker/Dockerfile', '--tag', 'quorate:0.4.0', '.'], {
-    cwd: ROOT,
-    stdio: 'pipe',
-  });
-});
-afterAll(removeAll);
+const DOCKER = needs('a Docker engine', spawnSync('docker', ['info']).status === 0);
 
-it('creates a network of four healthy containers, which continues after one was killed', () => {
+it('creates a network of four healthy containers, which continues after one was killed', DOCKER, () => {
+  removeAll();
+  onTestFinished(() => void removeAll());
+  const build = ['build', '--file', 'docker/Dockerfile', '--tag', 'quorate:0.4.0', '.'];
+  execFileSync('docker', build, { cwd: ROOT, stdio: 'pipe' });
   const { passphrase } = JSON.parse(compose('run', '--rm', 'create')) as { passphrase: string };
   const wallet = (node: string, ...args: readonly string[]) => {
     const run = ['exec', '--no-TTY', '--env', `QUORATE_PASSPHRASE=${passphrase}`, node, 'quorate', 'wallet'];

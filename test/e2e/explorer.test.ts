@@ -24,7 +24,7 @@ import { captureOrFlag } from '../../modules/supply/rules/capture.ts';
 import { describe as describeIds } from '../../modules/supply/rules/master-data/describe.ts';
 import { allowing, dataOf, SIGNER, signer } from '../modules/evm/rules/harness.ts';
 import { event, transformation } from '../modules/supply/rules/harness.ts';
-import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { BROWSER, launchBrowser } from '../support/browser.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const directory = temporaryDirectory();
@@ -39,7 +39,7 @@ const CLIPPED = `[...document.querySelectorAll('main *, header *')]
   .filter(each => each.getBoundingClientRect().right > innerWidth || (each.clientWidth > 0 && each.scrollWidth > each.clientWidth + 1 && !each.matches('.box')))
   .map(each => each.outerHTML.slice(0, 80))`;
 
-describe.skipIf(!hasBrowser)('the explorer', () => {
+describe('the explorer', BROWSER, () => {
   let network: DemoNetwork;
   let result: ScenarioResult;
   let page: Page;

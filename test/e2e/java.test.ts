@@ -1,16 +1,20 @@
 /** Runs the Java programs in docs/java/ as docs/applications.md describes. */
+
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, it, onTestFinished } from 'vitest';
+import { needs } from '../support/needs.ts';
 import { waitUntil } from '../support/wait-until.ts';
 import { runCommand, startUserNetwork } from './command-line.ts';
 
 const SOURCES = join(import.meta.dirname, '../../docs/java');
 const [version] = /\d+/.exec(spawnSync('javac', ['--version'], { encoding: 'utf8' }).stdout ?? '') ?? [0];
 
-it.skipIf(Number(version) < 17)('Java programs pay once, record events, and follow them across restarts', async () => {
+const JAVA = needs('Java', Number(version) >= 17);
+
+it('Java programs pay once, record events, and follow them across restarts', JAVA, async () => {
   const network = await startUserNetwork(1);
   onTestFinished(() => network.close());
   const { scratch, directory, passphraseFile, urls, addresses, genesis } = network;

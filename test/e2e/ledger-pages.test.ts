@@ -25,7 +25,7 @@ import type { MemberId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { captureOrFlag } from '../../modules/supply/rules/capture.ts';
 import { event } from '../modules/supply/rules/harness.ts';
-import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { BROWSER, launchBrowser } from '../support/browser.ts';
 import { newKey } from '../support/funded-network.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { type BusyLedger, moveTokens, type Story, startLedger } from './busy-ledger.ts';
@@ -47,7 +47,7 @@ afterAll(() => {
   for (const { home } of nodeHomes(directory)) killNode(home);
 });
 
-describe.skipIf(!hasBrowser)('on a phone', () => {
+describe('on a phone', BROWSER, () => {
   let page: Page;
 
   beforeAll(async () => {

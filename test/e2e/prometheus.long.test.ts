@@ -1,7 +1,4 @@
-/**
- * Tests the dashboard and the alerts with a real Prometheus. Requires `prometheus` on the PATH: `apt-get install
- * prometheus`.
- */
+/** Tests the dashboard and the alerts with a real Prometheus. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

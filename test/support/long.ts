@@ -5,7 +5,7 @@
 const isLongRun = process.env.TEST_LONG === 'true';
 
 /** Options of a test that only `npm run test:long` runs. */
-export const LONG = { skip: !isLongRun };
+export const LONG = isLongRun ? {} : { skip: true, meta: { needs: 'npm run test:long' } };
 
 /** Chooses how many seeds or which cases to run: `short` in `npm test`, `long` in `npm run test:long`. */
 export const sized = <T>(short: T, long: T): T => (isLongRun ? long : short);

@@ -26,6 +26,13 @@ export async function installed(name: string, script: string): Promise<string> {
   return directory;
 }
 
+/** Installs packages of Debian, unless they are there. That needs root. */
+export const debianPackages = (...names: readonly string[]): Promise<string> =>
+  sh(`dpkg -s $NAMES || { apt-get update -qq; apt-get install -y -qq $NAMES; }`, tmpdir(), {
+    NAMES: names.join(' '),
+    DEBIAN_FRONTEND: 'noninteractive',
+  });
+
 /**
  * Installs packages of conda-forge, such as `vault` or `kubernetes-server=1.34`, and returns the directory of their
  * programs. Needs micromamba.

@@ -7,24 +7,15 @@ import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
 import { choosePorts } from '../../cli/network/ports.ts';
+import { needs } from './needs.ts';
 import { eventually } from './wait-until.ts';
 
 /** Debian keeps the server's programs off the PATH. */
 const FOLDERS = ['/usr/lib/postgresql/*/bin', ...(process.env.PATH ?? '').split(delimiter).filter(Boolean)];
 const INITDB = FOLDERS.flatMap(folder => globSync(join(folder, 'initdb')))[0];
 
-/** Use as `describe.skipIf(!hasPostgres)(postgresTitle('…'), …)`. */
 export const hasPostgres = INITDB !== undefined;
-if (!hasPostgres && process.env.CI === 'true')
-  throw new Error('continuous integration must not skip the tests with PostgreSQL, but it is not installed');
-
-/** Adds to the title of a test suite that it is skipped, and prints that, if PostgreSQL is missing. */
-export function postgresTitle(title: string): string {
-  if (hasPostgres) return title;
-  const skipped = `${title} (skipped: the server of PostgreSQL is not installed)`;
-  process.stderr.write(`${skipped}\n`);
-  return skipped;
-}
+export const POSTGRES = needs('the server of PostgreSQL', hasPostgres);
 
 export interface Postgres {
   readonly port: number;

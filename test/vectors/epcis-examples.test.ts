@@ -10,7 +10,7 @@ import {
   type Ledger,
   split,
 } from '../modules/supply/rules/harness.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 const FOLDER = join(SHARED_FOLDER, 'epcis/examples');
 
@@ -189,7 +189,7 @@ const TABLE: readonly (readonly [
   ['object_event_all_possible_fields', 0, 'chain', 'OK', 'OK', 'an error declaration is recorded before its event'],
 ];
 
-describe.runIf(hasSharedVectors)(vectorsTitle('the events published with EPCIS 2.0'), () => {
+describe('the events published with EPCIS 2.0', VECTORS, () => {
   const files = hasSharedVectors ? readdirSync(FOLDER).map(name => name.replace('.jsonld', '')) : [];
 
   it('are all in the table', () => {

@@ -5,7 +5,7 @@ import { crashQuorum, highestReachedBy, powerOf } from '../../consensus/quorum.t
 import type { NodeId } from '../../ledger/types/ids.ts';
 import type { ValidatorSet } from '../../ledger/types/validator.ts';
 import { keyOf } from '../simulation/stub-keys.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 interface Case {
   readonly title: string;
@@ -61,7 +61,7 @@ function worst(results: readonly ReturnType<typeof voteResult>[]): string {
   return results.includes('VotePending') ? 'VotePending' : 'VoteWon';
 }
 
-describe.runIf(hasSharedVectors)(vectorsTitle('quorums of etcd/raft'), () => {
+describe('quorums of etcd/raft', VECTORS, () => {
   const read = (name: string) => (hasSharedVectors ? readCases(name) : []);
   const commits = [...read('majority_commit.txt'), ...read('joint_commit.txt')];
   const votes = [...read('majority_vote.txt'), ...read('joint_vote.txt')];

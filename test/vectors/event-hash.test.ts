@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { splitDocument } from '../../modules/supply/rules/epcis/document.ts';
 import { readEvent } from '../../modules/supply/rules/epcis/event.ts';
 import { hashUri } from '../../modules/supply/rules/epcis/event-hash.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 const FOLDER = join(SHARED_FOLDER, 'epcis/event-hash');
 const lines = (path: string) =>
@@ -12,7 +12,7 @@ const lines = (path: string) =>
     .split('\n')
     .filter(line => line !== '');
 
-describe.runIf(hasSharedVectors)(vectorsTitle('published event hashes (CBV 2.0)'), () => {
+describe('published event hashes (CBV 2.0)', VECTORS, () => {
   const names = hasSharedVectors
     ? readdirSync(FOLDER)
         .filter(name => name.endsWith('.jsonld'))

@@ -12,7 +12,7 @@ import { intrinsicGas, netGas } from '../../modules/evm/rules/gas.ts';
 import type { EthereumTransaction, Hex, World } from '../../modules/evm/rules/port.ts';
 import { runOn, worldWith } from '../modules/evm/machine/world.ts';
 import { LONG } from '../support/long.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: the published files have no schema here
@@ -148,7 +148,7 @@ async function runArchive(archive: string) {
   return { failed: [...failed].sort(), counts };
 }
 
-describe.skipIf(!hasSharedVectors)(vectorsTitle('GeneralStateTests'), () => {
+describe('GeneralStateTests', VECTORS, () => {
   it('give the published roots and logs', async () => {
     const counts = { passed: 1_922, failed: 9, invalid: 0 };
     expect(await runArchive('general-state-tests.tar.gz')).toEqual({ failed: EXCEPTIONS, counts });

@@ -7,7 +7,7 @@ import { utf8 } from '../../ledger/types/bytes.ts';
 import type { BlockId, NodeId } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import { keyOf, stubSign } from '../simulation/stub-keys.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 /*
  * Replays traces of a formal specification of vote counting. The specification differs from the engines here:
@@ -126,7 +126,7 @@ function cast(count: Count, { voter, phase, round, value }: Ballot): void {
 
 const files = hasSharedVectors ? readdirSync(FOLDER).filter(each => each.endsWith('.itf.json')) : [];
 
-describe.runIf(hasSharedVectors)(vectorsTitle('traces of a formally specified vote counter'), () => {
+describe('traces of a formally specified vote counter', VECTORS, () => {
   it('are complete', () => {
     expect(files.length).toBe(12);
   });

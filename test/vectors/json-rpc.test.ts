@@ -6,7 +6,7 @@ import { ok } from '../../ledger/types/errors.ts';
 import { type Dispatcher, respond } from '../../node/rpc/json-rpc.ts';
 import { type Method, method } from '../../node/rpc/method.ts';
 import { createSlices } from '../../node/scheduling/scheduler.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 import { unlimited } from '../unit/node/rpc/context.ts';
 
 interface Vector {
@@ -68,7 +68,7 @@ const vectors: readonly Vector[] = hasSharedVectors
   ? JSON.parse(readFileSync(join(SHARED_FOLDER, 'vectors/jsonrpc/jsonrpc-2.0-spec-examples.json'), 'utf8')).vectors
   : [];
 
-describe.skipIf(!hasSharedVectors)(vectorsTitle('examples of the JSON-RPC 2.0 specification'), () => {
+describe('examples of the JSON-RPC 2.0 specification', VECTORS, () => {
   test('the file has all 15 examples', () => expect(vectors).toHaveLength(15));
 
   test.each(vectors)('$name', async ({ request, response }) => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { checkLinearizable } from '../linearizability/check.ts';
 import type { Operation } from '../linearizability/history.ts';
 import { type RegisterInput, type RegisterOutput, registers } from '../linearizability/models.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 /** An operation in the file of histories. */
 interface RecordedOperation {
@@ -31,26 +31,23 @@ function operationOf(recorded: RecordedOperation): Operation<RegisterInput, Regi
   return { process, input: inputOf(recorded), call, done };
 }
 
-describe.runIf(hasSharedVectors)(
-  vectorsTitle("histories of etcd, recorded by Jepsen, with porcupine's verdicts"),
-  () => {
-    interface File {
-      readonly histories: readonly {
-        readonly name: string;
-        readonly linearizable: boolean;
-        readonly ops: RecordedOperation[];
-      }[];
-    }
-    const file = join(SHARED_FOLDER, 'vectors/linearizability/register-histories.json');
-    const { histories } = hasSharedVectors ? (JSON.parse(readFileSync(file, 'utf8')) as File) : { histories: [] };
+describe("histories of etcd, recorded by Jepsen, with porcupine's verdicts", VECTORS, () => {
+  interface File {
+    readonly histories: readonly {
+      readonly name: string;
+      readonly linearizable: boolean;
+      readonly ops: RecordedOperation[];
+    }[];
+  }
+  const file = join(SHARED_FOLDER, 'vectors/linearizability/register-histories.json');
+  const { histories } = hasSharedVectors ? (JSON.parse(readFileSync(file, 'utf8')) as File) : { histories: [] };
 
-    it('are complete', () => {
-      expect(histories.length).toBe(60);
-      expect(histories.filter(each => each.linearizable).length).toBe(13);
-    });
+  it('are complete', () => {
+    expect(histories.length).toBe(60);
+    expect(histories.filter(each => each.linearizable).length).toBe(13);
+  });
 
-    it.each(histories)('$name is linearizable: $linearizable', ({ linearizable, ops }) => {
-      expect(checkLinearizable(registers, ops.map(operationOf)).linearizable).toBe(linearizable);
-    });
-  },
-);
+  it.each(histories)('$name is linearizable: $linearizable', ({ linearizable, ops }) => {
+    expect(checkLinearizable(registers, ops.map(operationOf)).linearizable).toBe(linearizable);
+  });
+});

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { verifyInclusion } from '../../ledger/crypto/merkle.ts';
 import { toHex } from '../../ledger/types/bytes.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 interface Probe {
   readonly leafIdx: number;
@@ -18,7 +18,7 @@ interface Probe {
 
 const hashOf = (base64: string | null): Hash => toHex(Buffer.from(base64 ?? '', 'base64')) as Hash;
 
-describe.skipIf(!hasSharedVectors)(vectorsTitle('inclusion proofs of transparency-dev/merkle'), () => {
+describe('inclusion proofs of transparency-dev/merkle', VECTORS, () => {
   const folder = join(SHARED_FOLDER, 'vectors/rfc6962-merkle/inclusion');
   const files = hasSharedVectors
     ? readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.json'))

@@ -14,7 +14,7 @@ import type { Crypto, KeyType, SecretKey } from '../../ledger/crypto/port.ts';
 import * as portable from '../../ledger/crypto/portable.ts';
 import { type Bytes, concatBytes, EMPTY, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 const adapters: Record<string, Crypto> = { native, portable };
 
@@ -56,7 +56,7 @@ interface EdgeCase {
   readonly flags: readonly string[] | null;
 }
 
-describe.skipIf(!hasSharedVectors)(vectorsTitle('ed25519, published cases'), () => {
+describe('ed25519, published cases', VECTORS, () => {
   test('RFC 8032 §7.1: signing reproduces every signature, and verification accepts it', () => {
     const { vectors } = readVectors('rfc8032-7.1.json') as { vectors: Rfc8032Vector[] };
     expect(vectors).toHaveLength(3);

@@ -6,7 +6,7 @@ import { generateMnemonic, mnemonicSeed, parseMnemonic } from '../../client/wall
 import { publicKeyOf } from '../../ledger/crypto/native.ts';
 import type { KeyType } from '../../ledger/crypto/port.ts';
 import { fromHex, toHex } from '../../ledger/types/bytes.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../support/shared-vectors.ts';
+import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 
 function readVectors<T>(path: string): readonly T[] {
   if (!hasSharedVectors) return [];
@@ -26,7 +26,7 @@ interface DerivationVector {
   readonly chain: readonly { path: string; chainCode: string; private: string; public: string }[];
 }
 
-describe.skipIf(!hasSharedVectors)(vectorsTitle('BIP-39'), () => {
+describe('BIP-39', VECTORS, () => {
   const vectors = readVectors<MnemonicVector>('bip39/bip39-english.json');
 
   test.each(vectors)('$mnemonic', async ({ entropy, mnemonic, passphrase, seed }) => {
@@ -41,7 +41,7 @@ describe.skipIf(!hasSharedVectors)(vectorsTitle('BIP-39'), () => {
   });
 });
 
-describe.skipIf(!hasSharedVectors)(vectorsTitle('SLIP-0010'), () => {
+describe('SLIP-0010', VECTORS, () => {
   const types: Record<string, KeyType> = { ed25519: 'ed25519', nist256p1: 'p256', secp256k1: 'secp256k1' };
   const chains = readVectors<DerivationVector>('slip10/slip-0010.json');
   const cases = chains.flatMap(({ curve, seed, chain }) => chain.map(each => ({ curve, seed, ...each })));

@@ -13,7 +13,7 @@ import { PASSWORD, secureSettings } from '../../gateways/kafka/e2e/security.ts';
 import { committedEvents } from '../../gateways/kafka/e2e/topics.ts';
 import { createCertificate } from '../../support/certificates.ts';
 import { startKafka } from '../../support/kafka.ts';
-import { hasPostgres, postgresTitle, startPostgres } from '../../support/postgres.ts';
+import { POSTGRES, startPostgres } from '../../support/postgres.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { startVault } from '../../support/vault-server.ts';
 import { type Cluster, startCluster, type Terminal } from './cluster.ts';
@@ -307,7 +307,7 @@ it('runs the HTTP gateway, and the exports to Kafka and to a webhook, which cont
   expect(new Set(received.map(({ event }) => event)).size).toBe(received.length);
 });
 
-it.skipIf(!hasPostgres)(postgresTitle('runs the agent of commit, and the export to PostgreSQL'), async () => {
+it('runs the agent of commit, and the export to PostgreSQL', POSTGRES, async () => {
   const postgres = await startPostgres({ max_prepared_transactions: 10 });
   onTestFinished(() => postgres.stop());
   const peer = JSON.parse(await north.run('quorate wallet show erp --json')).address;

@@ -1,7 +1,7 @@
 /** Tests the script of every page, as it is bundled from the sources, in a real browser with a clock of the test. */
 import type { Browser, BrowserContextOptions, WebSocketRoute } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { hasBrowser, launchBrowser } from '../../support/browser.ts';
+import { BROWSER, launchBrowser } from '../../support/browser.ts';
 import { rpcServer } from '../../unit/node/rpc/harness.ts';
 import { guardedServer, startProvider } from '../node/auth/guarded-server.ts';
 
@@ -44,7 +44,7 @@ async function open(content: string, options: BrowserContextOptions = {}) {
 
 const row = (by: string, to: string, name: string): string => `<li>${by} <a href="${to}">${name}</a></li>`;
 
-describe.skipIf(!hasBrowser)('in a browser', () => {
+describe('in a browser', BROWSER, () => {
   beforeAll(async () => {
     browser = await launchBrowser();
     return () => browser.close();

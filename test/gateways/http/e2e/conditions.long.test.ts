@@ -17,7 +17,7 @@ import {
   startTestNetwork,
   type TestNetwork,
 } from '../../../e2e/network.ts';
-import { hasBrowser, launchBrowser } from '../../../support/browser.ts';
+import { BROWSER, launchBrowser } from '../../../support/browser.ts';
 import { createCertificate } from '../../../support/certificates.ts';
 import { newKey } from '../../../support/funded-network.ts';
 import { avoidMidnight } from '../../../support/same-day.ts';
@@ -206,7 +206,7 @@ it('serves with TLS, and leaves a key free beyond the rate limit', async () => {
   expect((await put(limited.i)).json).toMatchObject({ key: `put-${limited.i}`, status: 'succeeded' });
 });
 
-it.skipIf(!hasBrowser)('shows its document on a page that loads nothing else', async () => {
+it('shows its document on a page that loads nothing else', BROWSER, async () => {
   const { url } = await open(await userPlan());
   await using browser = await launchBrowser();
   const page = await browser.newPage();

@@ -17,7 +17,7 @@ import { sourcesTables } from '../../../../modules/sources/tables.ts';
 import { TABLES } from '../../../../modules/tables.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
 import { createFundedNetwork, TOKEN } from '../../../support/funded-network.ts';
-import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
+import { POSTGRES, type Postgres, startPostgres } from '../../../support/postgres.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { startExporter } from '../../follower/e2e/exporter.ts';
@@ -363,7 +363,7 @@ describe('the export to SQLite', () => {
   });
 });
 
-describe.skipIf(!hasPostgres)(postgresTitle('the export to PostgreSQL'), () => {
+describe('the export to PostgreSQL', POSTGRES, () => {
   let postgres: Postgres;
   beforeAll(async () => {
     postgres = await startPostgres({ DateStyle: 'ISO, DMY', TimeZone: 'Asia/Kolkata', fsync: 'off' });

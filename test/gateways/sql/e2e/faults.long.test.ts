@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { runCommand } from '../../../e2e/command-line.ts';
-import { hasPostgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
+import { POSTGRES, startPostgres } from '../../../support/postgres.ts';
 import { campaign } from '../../follower/e2e/campaign.ts';
 import { contentOf, ledgerBalances, newPostgres, newSqlite } from './databases.ts';
 
-describe.skipIf(!hasPostgres)(postgresTitle('an export under load'), () => {
+describe('an export under load', POSTGRES, () => {
   it('has the rows of a fresh one after the exporter, its nodes and PostgreSQL were killed', async context => {
     const postgres = await startPostgres();
     context.onTestFinished(() => postgres.stop());

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createPool } from '../../../../cli/postgres/pool.ts';
 import { createCertificate } from '../../../support/certificates.ts';
-import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
+import { POSTGRES, type Postgres, startPostgres } from '../../../support/postgres.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 
@@ -36,7 +36,7 @@ async function compared(...urls: string[]): Promise<string[]> {
   return ours;
 }
 
-describe.skipIf(!hasPostgres)(postgresTitle('TLS to PostgreSQL, beside psql'), () => {
+describe('TLS to PostgreSQL, beside psql', POSTGRES, () => {
   const directory = temporaryDirectory();
   const file = (name: string): string => join(directory, name);
   let server: Postgres;

@@ -11,7 +11,7 @@ import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { parseConfig } from '../../../../node/home/config.ts';
 import { revokedDirectory, tokenId } from '../../../../node/rpc/auth/local-tokens.ts';
 import { SCOPES } from '../../../../node/rpc/auth/scopes.ts';
-import { hasBrowser, launchBrowser } from '../../../support/browser.ts';
+import { BROWSER, launchBrowser } from '../../../support/browser.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { runCli } from '../../../unit/cli/run.ts';
@@ -386,7 +386,7 @@ describe('the explorer', () => {
     expect(signedOut.headers.get('set-cookie')).toMatch(/^quorate-\d+=; .*Max-Age=0/);
   });
 
-  test.skipIf(!hasBrowser)('keeps the cookie from other ports of this machine', async () => {
+  test('keeps the cookie from other ports of this machine', BROWSER, async () => {
     const { url, sign } = await setUp();
     const other = createServer(({ headers }, response) => response.end(`cookie: ${headers.cookie}`));
     await once(other.listen(0, '127.0.0.1'), 'listening');

@@ -2,6 +2,7 @@
  * Recovery on a real file system. What a power failure leaves is a copy of the disk: it lacks everything that the
  * kernel had only in memory.
  */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, globSync, mkdirSync, openSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
@@ -9,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { syncFile } from '../../../../node/storage/log/file.ts';
+import { needs } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { type Acknowledged, acknowledgedBy, COUNT, expectAcknowledged } from './acknowledged.ts';
 
@@ -72,28 +74,25 @@ function canMount(): boolean {
   }
 }
 
-const isMountable = canMount();
+const MOUNTING = needs('the right to mount a file system', canMount());
 const title =
   'a node loses nothing that it has acknowledged when the power fails at any moment, even during a recovery';
 
-it.runIf(isMountable)(
-  isMountable ? title : `${title} (skipped: this machine does not permit mounting a disk image)`,
-  async () => {
-    const directory = temporaryDirectory();
-    const [image, copy] = [join(directory, 'disk'), join(directory, 'copy')];
-    let acknowledged: Acknowledged = { voted: -1, final: -1 };
-    let replayed = 0;
-    for (let round = 0; round < ROUNDS; round++) {
-      if (round === 0 || acknowledged.final === COUNT - 1 || round % 5 === 0) {
-        writeFileSync(image, '');
-        truncateSync(image, DISK_BYTES);
-        run('mkfs.ext4', '-qF', image);
-        acknowledged = { voted: -1, final: -1 };
-      }
-      acknowledged = acknowledgedBy(await runUntilPowerFailure(image, copy), acknowledged);
-      copyFileSync(copy, image);
-      replayed += await withDisk(copy, mounted => expectAcknowledged(join(mounted, 'data'), acknowledged));
+it(title, MOUNTING, async () => {
+  const directory = temporaryDirectory();
+  const [image, copy] = [join(directory, 'disk'), join(directory, 'copy')];
+  let acknowledged: Acknowledged = { voted: -1, final: -1 };
+  let replayed = 0;
+  for (let round = 0; round < ROUNDS; round++) {
+    if (round === 0 || acknowledged.final === COUNT - 1 || round % 5 === 0) {
+      writeFileSync(image, '');
+      truncateSync(image, DISK_BYTES);
+      run('mkfs.ext4', '-qF', image);
+      acknowledged = { voted: -1, final: -1 };
     }
-    expect(replayed).toBeGreaterThan(0);
-  },
-);
+    acknowledged = acknowledgedBy(await runUntilPowerFailure(image, copy), acknowledged);
+    copyFileSync(copy, image);
+    replayed += await withDisk(copy, mounted => expectAcknowledged(join(mounted, 'data'), acknowledged));
+  }
+  expect(replayed).toBeGreaterThan(0);
+});

@@ -9,7 +9,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { toBase64 } from '../../../../client/index.ts';
 import { runCommand } from '../../../e2e/command-line.ts';
 import { stopAll } from '../../../e2e/network.ts';
-import { hasBrowser, launchBrowser } from '../../../support/browser.ts';
+import { BROWSER, launchBrowser } from '../../../support/browser.ts';
 import { startCollection } from './network.ts';
 
 const HTML = `<!doctype html><input><button id="add">Add</button><button id="sync">Sync</button>
@@ -37,7 +37,7 @@ async function click(page: Page, button: string): Promise<string> {
   return (await page.textContent('output'))!;
 }
 
-it.skipIf(!hasBrowser)('two pages edit a document offline, converge, and prove its state', async context => {
+it('two pages edit a document offline, converge, and prove its state', BROWSER, async context => {
   const origin = await servePage();
   vi.stubEnv('QUORATE_RPC_ORIGINS', origin);
   onTestFinished(() => void vi.unstubAllEnvs());

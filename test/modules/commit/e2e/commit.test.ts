@@ -21,7 +21,7 @@ import { WORKING } from '../../../../modules/commit/protocol/standing.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
 import { runNode, withSources } from '../../../e2e/documented-code.ts';
 import { newKey } from '../../../support/funded-network.ts';
-import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
+import { POSTGRES, type Postgres, startPostgres } from '../../../support/postgres.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { type Consortium, FUNDS, startConsortium } from './consortium.ts';
@@ -29,7 +29,7 @@ import { type Consortium, FUNDS, startConsortium } from './consortium.ts';
 const ROOT = join(import.meta.dirname, '../../../..');
 const ALL = [0, 1, 2];
 
-describe.skipIf(!hasPostgres)(postgresTitle('atomic commit'), () => {
+describe('atomic commit', POSTGRES, () => {
   let server: Postgres;
   let consortium: Consortium;
   let pools: pg.Pool[] = [];

@@ -9,7 +9,7 @@ import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { commitId, type Protocol, type Terms } from '../../../../modules/commit/rules/terms.ts';
-import { hasPostgres, type Postgres, postgresTitle, startPostgres } from '../../../support/postgres.ts';
+import { POSTGRES, type Postgres, startPostgres } from '../../../support/postgres.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import type { News, Order, Step } from './application.ts';
 import { type Consortium, FUNDS, killProcess, NAMES, startConsortium } from './consortium.ts';
@@ -41,7 +41,7 @@ const gatesAt = (...steps: Gate[0][]): Gate[] =>
     [step, false],
   ]);
 
-describe.skipIf(!hasPostgres)(postgresTitle('crashes'), () => {
+describe('crashes', POSTGRES, () => {
   const servers: Postgres[] = [];
   let consortium: Consortium;
   const applications: ChildProcess[] = [];

@@ -1,4 +1,5 @@
 /** Imports each form in which a real GoQuorum dumps its state. It is the program in GOQUORUM, or `goquorum` on the PATH. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -6,13 +7,14 @@ import { join } from 'node:path';
 import { encodeRlp, id, JsonRpcProvider, Wallet, ZeroAddress, ZeroHash } from 'ethers';
 import { expect, it, onTestFinished } from 'vitest';
 import { reservePorts } from '../../../../cli/network/port-reservation.ts';
+import { needs } from '../../../support/needs.ts';
 import { sh } from '../../../support/outside-programs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { runCli } from '../../../unit/cli/run.ts';
 import { genesisJson } from '../../../unit/ledger/fixtures.ts';
 
 const PROGRAM = process.env.GOQUORUM ?? 'goquorum';
-const hasGoQuorum = spawnSync(PROGRAM, ['version']).status === 0;
+const GOQUORUM = needs('a build of GoQuorum in GOQUORUM', spawnSync(PROGRAM, ['version']).status === 0);
 const MANUAL = readFileSync(join(import.meta.dirname, '../../../../docs/migrating.md'), 'utf8');
 const FORKS = ['homestead', 'eip150', 'eip155', 'eip158', 'byzantium', 'constantinople', 'petersburg', 'istanbul'];
 /** Stores 42 in slot 1, and deploys the code 0x00. */
@@ -38,7 +40,7 @@ const genesis = {
   },
 };
 
-it.skipIf(!hasGoQuorum)('every form of its dump gives the state root of its block', async () => {
+it('every form of its dump gives the state root of its block', GOQUORUM, async () => {
   const cwd = temporaryDirectory();
   const env = { PRIVATE_CONFIG: 'ignore' };
   const run = (script: string, LAST = '') =>

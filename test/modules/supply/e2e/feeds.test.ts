@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { SupplyConflict } from '../../../../client/api.ts';
 import type { CaptureResult } from '../../../../modules/supply/capture/capture.ts';
 import { startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../../../support/shared-vectors.ts';
+import { SHARED_FOLDER, VECTORS } from '../../../support/shared-vectors.ts';
 import { runCli } from '../../../unit/cli/run.ts';
 import type { Event } from '../api/epcis/repository.ts';
 import { commission, declared, inspect, receive, ship, transform } from '../rules/event-builders.ts';
@@ -221,7 +221,7 @@ it('refuses a wrong event of XML, a wrong unit and a wrong id of master data, ea
   expect(captured.masterData).toMatchObject({ recorded: 1, refused: [{ id: 'apples', code: 'BAD_ID' }] });
 });
 
-describe.skipIf(!hasSharedVectors)(vectorsTitle('the shared cases'), () => {
+describe('the shared cases', VECTORS, () => {
   const at = (name: string): string => join(SHARED_FOLDER, 'cases/epcis', name);
 
   it('records valid input', async () => {

@@ -1,4 +1,5 @@
 /** However a thing is reached, people and programs are told the same about its recall and its holders. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +15,7 @@ import { captureOrFlag } from '../../../../modules/supply/rules/capture.ts';
 import { canonicalUri, classUriOf } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { LONG, sized } from '../../../support/long.ts';
+import { needs } from '../../../support/needs.ts';
 import { rowsIn } from '../../../support/spreadsheet.ts';
 import { runCli } from '../../../unit/cli/run.ts';
 import {
@@ -356,8 +358,8 @@ describe('a recall of thirty lots in one event', () => {
     expect(await textOf('/events', { place: SHOP, epc: '3104' })).toMatch(/Shipping of Pallet 10/);
   });
 
-  it('can be downloaded in files that LibreOffice opens', LONG, async ({ skip }) => {
-    skip(!existsSync('/usr/bin/soffice'), 'LibreOffice is not installed');
+  const OFFICE = LONG.skip ? LONG : needs('LibreOffice', existsSync('/usr/bin/soffice'));
+  it('can be downloaded in files that LibreOffice opens', OFFICE, async () => {
     for (const kind of ['recall', 'item', 'events']) {
       const file = join(network.scratch, `${kind}.xlsx`);
       writeFileSync(file, await fileOf(`/${kind}/sheet`, { id: lots[29]! }));

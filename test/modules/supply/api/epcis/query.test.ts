@@ -8,7 +8,7 @@ import { capture } from '../../../../../modules/supply/rules/capture.ts';
 import { splitDocument } from '../../../../../modules/supply/rules/epcis/document.ts';
 import { readRecorded } from '../../../../../modules/supply/rules/epcis/event.ts';
 import type { CapturedEvent } from '../../../../../modules/supply/rules/queries/captured-events.ts';
-import { hasSharedVectors, SHARED_FOLDER, vectorsTitle } from '../../../../support/shared-vectors.ts';
+import { SHARED_FOLDER, VECTORS } from '../../../../support/shared-vectors.ts';
 import { alice, op, transaction } from '../../../../unit/ledger/fixtures.ts';
 import { inspect } from '../../rules/event-builders.ts';
 import { at, EXAMPLE_CONTEXT } from '../../rules/harness.ts';
@@ -180,7 +180,7 @@ const PARAMETERS: readonly (readonly [query: string, holds: (event: Event) => bo
   ['EQ_SENSORREPORT_example:cv=123', each => reports(each).some(of => of['example:cv'] === '123')],
 ];
 
-describe.runIf(hasSharedVectors)(vectorsTitle('the query parameters of EPCIS, on the examples of the standard'), () => {
+describe('the query parameters of EPCIS, on the examples of the standard', VECTORS, () => {
   it('find exactly the matching events', async () => {
     const { ledger, queryEvents } = await repository();
     await recordExamples(ledger);

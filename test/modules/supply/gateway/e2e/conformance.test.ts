@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
 import { parseXml } from '../../../../../modules/supply/capture/documents/xml.ts';
-import { SHARED_FOLDER, vectorsTitle } from '../../../../support/shared-vectors.ts';
+import { SHARED_FOLDER, VECTORS } from '../../../../support/shared-vectors.ts';
 import { eventually } from '../../../../support/wait-until.ts';
 import { type Any, eventsIn, type Scene, startReceiver, startScene } from './gateway.ts';
 
@@ -52,7 +52,7 @@ const operations = Object.entries<Any>(api?.paths ?? {}).flatMap(([path, item]) 
     })),
 );
 
-describe.skipIf(api === null)(vectorsTitle('the REST interface of EPCIS 2.0'), () => {
+describe('the REST interface of EPCIS 2.0', VECTORS, () => {
   // The patterns of schedules are in the syntax of another language.
   const regExp = Object.assign((pattern: string) => new RegExp(pattern.includes('\\g<') ? '' : pattern), { code: '' });
   const ajv = formats.default(new Ajv({ strict: false, validateSchema: false, code: { regExp } }));

@@ -1,6 +1,6 @@
 /** Feeds as companies have them, sent to a gateway that flags conflicts. */
 
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
@@ -8,7 +8,7 @@ import { unwrap } from '../../../../../ledger/types/errors.ts';
 import { readDocument } from '../../../../../modules/supply/capture/documents/read-document.ts';
 import { readEvent } from '../../../../../modules/supply/rules/epcis/event.ts';
 import { hashUri } from '../../../../../modules/supply/rules/epcis/event-hash.ts';
-import { SHARED_FOLDER, vectorsTitle } from '../../../../support/shared-vectors.ts';
+import { SHARED_FOLDER, VECTORS } from '../../../../support/shared-vectors.ts';
 import { type Any, CONTEXT, documentOf, eventsIn, itemOf, made, type Scene, serialsIn, startScene } from './gateway.ts';
 
 const INDUSTRY = 'https://industry.example/context.jsonld';
@@ -122,18 +122,15 @@ it.each([
   expect(edited.errors).toMatchObject([{ title: expect.stringContaining('EVENT_ID_TAKEN') }]);
 });
 
-it.skipIf(!existsSync(EXAMPLES))(
-  vectorsTitle("returns the standard's examples in XML with the same hashes"),
-  async () => {
-    for (const name of readdirSync(EXAMPLES)) await scene.capture(readFileSync(join(EXAMPLES, name), 'utf8'));
-    const ids = eventsIn((await scene.get('/events?perPage=500')).json).map(event => event.eventID);
-    expect(ids.length).toBeGreaterThan(readdirSync(EXAMPLES).length);
-    for (const id of ids) {
-      const { status, text } = await scene.get(`/events/${encodeURIComponent(id)}`, { accept: 'application/xml' });
-      expect(status, text).toBe(200);
-      const { json, ignoreFields } = unwrap(readDocument(utf8(text))).events[0]!;
-      const read = readEvent(json, ignoreFields, json.length);
-      expect(read.ok ? hashUri(read.value.hash) : read.error, text).toBe(id);
-    }
-  },
-);
+it("returns the standard's examples in XML with the same hashes", VECTORS, async () => {
+  for (const name of readdirSync(EXAMPLES)) await scene.capture(readFileSync(join(EXAMPLES, name), 'utf8'));
+  const ids = eventsIn((await scene.get('/events?perPage=500')).json).map(event => event.eventID);
+  expect(ids.length).toBeGreaterThan(readdirSync(EXAMPLES).length);
+  for (const id of ids) {
+    const { status, text } = await scene.get(`/events/${encodeURIComponent(id)}`, { accept: 'application/xml' });
+    expect(status, text).toBe(200);
+    const { json, ignoreFields } = unwrap(readDocument(utf8(text))).events[0]!;
+    const read = readEvent(json, ignoreFields, json.length);
+    expect(read.ok ? hashUri(read.value.hash) : read.error, text).toBe(id);
+  }
+});
