@@ -1,11 +1,12 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { PATHS } from './test/paths.ts';
 import { summary } from './test/support/summary.ts';
 import { TEST_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './test/support/timeouts.ts';
 
 export const LONG_FILES = 'test/**/*.long.test.ts';
-export const SETUP = ['test/support/environment.ts', 'test/support/equality.ts'];
+export const SETUP = ['test/support/environment.ts', 'test/support/equality.ts', 'test/support/derived-keys.ts'];
 const UNIT_SETUP = [...SETUP, 'test/support/no-processes.ts'];
 
 const UNIT = 'test/{unit,modules,gateways}/**/*.test.ts';
@@ -14,9 +15,9 @@ const INTEGRATION = 'test/**/{integration,e2e,byzantine}/**/*.test.ts';
 /** Node imports the files itself, which is faster for tests that compute. They cannot replace an export, though. */
 const NATIVE_IMPORTS = { viteModuleRunner: false, nodeLoader: false };
 
-const project = (name: string, include: string, exclude: string[], setupFiles = SETUP) => ({
+const project = (name: string, include: readonly string[], exclude: readonly string[], setupFiles = SETUP) => ({
   name,
-  include: [include],
+  include: [...include],
   exclude: [LONG_FILES, ...exclude],
   setupFiles,
   // These only end what hangs. Tests set no timeouts of their own.
@@ -40,10 +41,12 @@ class NetworksFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     projects: [
-      { test: project('integration', INTEGRATION, []) },
+      { test: project('paths', PATHS, []) },
+      // `npm test` leaves these to .ci/run.
+      { test: project('integration', [INTEGRATION], PATHS) },
       // The simulation, fuzzing, recorded rules, vectors and documents.
-      { test: { ...project('system', 'test/**/*.test.ts', [UNIT, INTEGRATION]), experimental: NATIVE_IMPORTS } },
-      { test: { ...project('unit', UNIT, [INTEGRATION], UNIT_SETUP), experimental: NATIVE_IMPORTS } },
+      { test: { ...project('system', ['test/**/*.test.ts'], [UNIT, INTEGRATION]), experimental: NATIVE_IMPORTS } },
+      { test: { ...project('unit', [UNIT], [INTEGRATION], UNIT_SETUP), experimental: NATIVE_IMPORTS } },
     ],
     // Many tests start several processes, so each worker gets two cores. But many wait, so fewer leave cores idle.
     maxWorkers: Math.max(3, Math.floor(availableParallelism() / 2)),

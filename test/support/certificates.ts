@@ -1,6 +1,9 @@
 /** Certificates for tests, made by the command `openssl`. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { needs } from './needs.ts';
+
+export const OPENSSL = needs('openssl', spawnSync('openssl', ['version']).status === 0);
 
 export interface Certificate {
   readonly cert: string;

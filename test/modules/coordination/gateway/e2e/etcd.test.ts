@@ -11,7 +11,7 @@ import { unwrap } from '../../../../../ledger/types/errors.ts';
 import { verifyHolder } from '../../../../../modules/coordination/client/index.ts';
 import { expectRefusal } from '../../../../e2e/command-line.ts';
 import { runModuleExamples } from '../../../../e2e/documented-code.ts';
-import { createCertificate } from '../../../../support/certificates.ts';
+import { createCertificate, OPENSSL } from '../../../../support/certificates.ts';
 import { eventually } from '../../../../support/wait-until.ts';
 import { type Gateway, type Gateways, startGateways } from './gateway.ts';
 
@@ -261,7 +261,7 @@ it('says what is wrong with a request, and closes only the connection of garbage
   await expect(ours!.getUsers()).rejects.toThrow(/UNIMPLEMENTED.*--trusted-ca-file/);
 });
 
-it('admits only clients with a certificate, and lets only the writers of the namespace write', async () => {
+it('admits only clients with a certificate, and lets only the writers of the namespace write', OPENSSL, async () => {
   const { scratch } = all.network;
   const authority = createCertificate(scratch, 'ca');
   const [server, client] = [
