@@ -28,14 +28,14 @@ import {
 const backUp = async (home: string, file: string, ...more: string[]) =>
   (await spawnCli(['node', 'backup', '--home', home, '--out', file, '--json', ...more])).json<{ height: number }>();
 const restore = async (file: string, home: string) =>
-  (await spawnCli(['node', 'restore', file, '--home', home, '--json'])).json();
-const verify = async (home: string) => (await spawnCli(['node', 'verify', '--home', home, '--json'])).json();
+  (await runCli(['node', 'restore', file, '--home', home, '--json'])).json();
+const verify = async (home: string) => (await runCli(['node', 'verify', '--home', home, '--json'])).json();
 
 test('a backup under load restores, passes node verify, catches up and votes again', async context => {
   const network = await startTestNetwork(context, { senders: 6 });
   const [node, other] = [network.nodes[0]!, network.nodes[1]!];
   const file = join(temporaryDirectory(), 'node0.tar');
-  const load = startLoad(network, 40);
+  const load = startLoad(network, 150);
   await waitPastHeight(node, 10);
   const before = await finalHeight(node);
   const { height } = await backUp(node.home, file, '--with-keys');

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { type CommandResult, runCli, spawnCli } from '../unit/cli/run.ts';
+import { type CommandResult, runCli, type spawnCli } from '../unit/cli/run.ts';
 
 export interface UserNetwork {
   /** Directory for files of the test. */
@@ -26,7 +26,7 @@ interface Created {
 }
 
 /**
- * Runs `network create` and `network up` in child processes. The second parameter is the name of the engine, followed
+ * Runs `network create` and `network up`. The second parameter is the name of the engine, followed
  * by arguments for `--params`.
  */
 export async function startUserNetwork(
@@ -50,8 +50,8 @@ export async function startUserNetwork(
     passphraseFile,
     '--json',
   ];
-  const { nodes, wallets } = (await runCommand(create, spawnCli)).json<Created>();
-  (await runCommand(['network', 'up', directory, '--json'], spawnCli)).json();
+  const { nodes, wallets } = (await runCommand(create)).json<Created>();
+  (await runCommand(['network', 'up', directory, '--json'])).json();
   return {
     scratch,
     directory,

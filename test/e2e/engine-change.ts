@@ -16,6 +16,7 @@ import type { VotableEngine } from '../../ledger/types/epoch.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { put } from '../../modules/kv/rules/put.ts';
 import { fromBase64 } from '../../node/json.ts';
+import { sized } from '../support/long.ts';
 import { createVoters, declarationsAt } from '../support/voters.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';
@@ -47,7 +48,7 @@ export async function changeEngines(
   const rpc = rpcClient({ urls: nodes.map(({ url }) => url) });
   await Promise.all(nodes.map(node => start(node)));
   const early = await makePayment(network, rpc);
-  const load = startLoad(network, 40);
+  const load = startLoad(network, sized(150, 40));
   if (rulesVersion < 7) await voters.decide(rpc, operationOf(propose, { change: { type: 'rules', version: 7 } }));
 
   for (const next of later) {

@@ -1,6 +1,7 @@
 /** Kills nodes with SIGKILL under load, and checks what must hold afterwards. */
 import { expect, type TestContext } from 'vitest';
 import type { Block } from '../../client/api.ts';
+import { sized } from '../support/long.ts';
 import { eventually } from '../support/wait-until.ts';
 import { runCli } from '../unit/cli/run.ts';
 import { expectApplied, startLoad } from './load.ts';
@@ -19,7 +20,7 @@ import {
 
 const SENDERS = 6;
 /** Interval between transfers. */
-const EVERY_MS = 40;
+const EVERY_MS = sized(120, 40);
 
 /**
  * In each round, kills and restarts the leader, then another node. Afterwards checks that no transfer was lost or

@@ -1,7 +1,7 @@
 /** Runs a fault campaign for every engine of the registry, with the number of seeds that the engine's profile sets. */
 
 import { describe, expect, it } from 'vitest';
-import { LONG } from '../support/long.ts';
+import { LONG, sized } from '../support/long.ts';
 import { engineNames, runCampaign, type Summary } from './campaign.ts';
 import { excessive, HANDOVER, profileOf } from './engine-profiles.ts';
 import { FAULTS } from './fault-injection.ts';
@@ -13,7 +13,7 @@ import { runTrial } from './trial.ts';
 /** Transactions that nodes must accept in a minute of faults, so that a campaign really tests the ledger. */
 const SUBMITTED_MIN = 100;
 /** Too few for the required coverage, and for the average numbers of messages. */
-const FEW_SEEDS = 15;
+const FEW_SEEDS = sized(6, 15);
 /** The other runs need not be live, and have their own test. */
 const TOLERATED_FAULTS = new Set(FAULTS.filter(each => each !== 'lost disks'));
 

@@ -1,10 +1,11 @@
 /** Cold starts with one clock ahead and no other fault: the ledger keeps the true time, and the network goes on. */
 import { describe, expect, it } from 'vitest';
+import { sized } from '../support/long.ts';
 import { engineNames } from './campaign.ts';
 import { tip } from './replica.ts';
 import { runTrial } from './trial.ts';
 
-const COLD_STARTS = 25;
+const COLD_STARTS = sized(8, 25);
 const only = new Set(['wrong clock']);
 
 describe.each(engineNames)('%s', engine => {

@@ -1,13 +1,14 @@
 /** Operators repeatedly delete databases, in addition to all other faults. The logs stay, with the votes in them. */
 
 import { expect, it } from 'vitest';
+import { sized } from '../support/long.ts';
 import { engineNames } from './campaign.ts';
 import { HANDOVER, profileOf } from './engine-profiles.ts';
 import { deleteDatabase, start, tip } from './replica.ts';
 import { runTrial } from './trial.ts';
 import { schedule, type World } from './world.ts';
 
-const SEEDS = 20;
+const SEEDS = sized(8, 20);
 const FAULT_MS = 20_000;
 const INTERVAL_MS = 3_000;
 const DOWN_MS = 500;

@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process';
-import crypto from 'node:crypto';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { main } from '../../../cli/main.ts';
@@ -88,21 +87,6 @@ export function openTerminal(args: readonly string[], options: Environment = {})
   };
 }
 
-/** The keys of wallets that commands have opened. Deriving one from its passphrase takes a quarter of a second. */
-const derivedKeys = new Map<string, Buffer<ArrayBuffer>>();
-
-const { scrypt } = crypto;
-/** Replaces `scrypt` while commands run within this process, so that each key is derived only once. */
-const scryptOnce = ((passphrase: Uint8Array, salt: Uint8Array, length, options, done) => {
-  const id = JSON.stringify([[...passphrase], [...salt], length, options]);
-  const known = derivedKeys.get(id);
-  if (known) return void setImmediate(done, null, known);
-  scrypt(passphrase, salt, length, options, (error, key) => {
-    if (!error) derivedKeys.set(id, key);
-    done(error, key);
-  });
-}) as typeof scrypt;
-
 let busy = false;
 
 /**
@@ -125,7 +109,6 @@ export async function runCli(args: readonly string[], options: Environment = {})
     };
   process.env = environment(options);
   process.exitCode = undefined;
-  crypto.scrypt = scryptOnce;
   try {
     await main(args);
     return commandResult(args, { code: Number(process.exitCode ?? 0), stdout: written[0]!, stderr: written[1]! });
@@ -134,7 +117,6 @@ export async function runCli(args: readonly string[], options: Environment = {})
     for (const each of process.stdout.listeners('error'))
       if (!listeners.includes(each)) process.stdout.off('error', each as () => void);
     Object.assign(process, { env, exitCode });
-    crypto.scrypt = scrypt;
     busy = false;
   }
 }

@@ -213,9 +213,10 @@ describe('a block', () => {
     const value = new Uint8Array(VALUE_BYTES_MAX);
     const keys = times(160, i => times(25, j => `${i}-${j}`));
     let state = start;
-    for (const some of keys) {
-      const puts = some.map(key => op(put, { key, value, ttlMs: null, condition: null }));
-      const next = applyTransactions(rules, state, [transaction(clerk, puts)], state.header.time + 1);
+    const putting = (key: string) => op(put, { key, value, ttlMs: null, condition: null });
+    for (let at = 0; at < keys.length; at += 20) {
+      const puts = keys.slice(at, at + 20).map(some => transaction(clerk, some.map(putting)));
+      const next = applyTransactions(rules, state, puts, state.header.time + 1);
       state = next.state;
       chain.validate(next.block);
     }

@@ -26,7 +26,8 @@ let changing: UserNetwork;
 let steady: UserNetwork;
 
 beforeAll(async () => {
-  [changing, steady] = await Promise.all([startUserNetwork(1), startUserNetwork(1, ['raft'])]);
+  changing = await startUserNetwork(1);
+  steady = await startUserNetwork(1, ['raft']);
   await run(changing, 'deal', 'trust', steady.genesis, '--wallet', 'org0');
   await run(steady, 'deal', 'trust', changing.genesis, '--wallet', 'org0');
   for (const name of ['org0', 'treasury']) {

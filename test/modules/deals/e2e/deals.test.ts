@@ -24,7 +24,8 @@ let ledgerA: UserNetwork;
 let ledgerB: UserNetwork;
 
 beforeAll(async () => {
-  [ledgerA, ledgerB] = await Promise.all([startUserNetwork(4), startUserNetwork(3, ['raft'])]);
+  ledgerA = await startUserNetwork(4);
+  ledgerB = await startUserNetwork(3, ['raft']);
   await run(ledgerA, 'deal', 'trust', ledgerB.genesis, '--wallet', 'org0');
   await run(ledgerB, 'deal', 'trust', ledgerA.genesis, '--wallet', 'org0');
   // The wallets of ledger A also have accounts and tokens on ledger B.
