@@ -12,8 +12,14 @@ const UNIT_SETUP = [...SETUP, 'test/support/no-processes.ts'];
 const UNIT = 'test/{unit,modules,gateways}/**/*.test.ts';
 const INTEGRATION = 'test/**/{integration,e2e,byzantine}/**/*.test.ts';
 
-/** Node imports the files itself, which is faster for tests that compute. They cannot replace an export, though. */
-const NATIVE_IMPORTS = { viteModuleRunner: false, nodeLoader: false };
+/** Node imports the files itself, which is faster than through Vite. */
+export const NATIVE_IMPORTS = { viteModuleRunner: false, nodeLoader: false };
+/** These replace an export, which only Vite allows. */
+export const REPLACING = [
+  'test/integration/node/agreement/agreement.test.ts',
+  'test/integration/node/network/libp2p/libp2p.test.ts',
+  'test/modules/supply/gateway/integration/limits.test.ts',
+];
 
 const project = (name: string, include: readonly string[], exclude: readonly string[], setupFiles = SETUP) => ({
   name,
@@ -26,6 +32,7 @@ const project = (name: string, include: readonly string[], exclude: readonly str
   expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
   // Starting a process for each file takes longer than running most of them. Tests must not leave global state behind.
   isolate: false,
+  experimental: NATIVE_IMPORTS,
 });
 
 const startsNetworks = ({ moduleId }: TestSpecification): boolean => /\/(e2e|byzantine)\//.test(moduleId);
@@ -42,11 +49,12 @@ export default defineConfig({
   test: {
     projects: [
       { test: project('paths', PATHS, []) },
-      // `npm test` leaves these to .ci/run.
-      { test: project('integration', [INTEGRATION], PATHS) },
+      // `npm test` leaves these two to .ci/run.
+      { test: project('integration', [INTEGRATION], [...PATHS, ...REPLACING]) },
+      { test: { ...project('integration with Vite', REPLACING, []), experimental: {} } },
       // The simulation, fuzzing, recorded rules, vectors and documents.
-      { test: { ...project('system', ['test/**/*.test.ts'], [UNIT, INTEGRATION]), experimental: NATIVE_IMPORTS } },
-      { test: { ...project('unit', [UNIT], [INTEGRATION], UNIT_SETUP), experimental: NATIVE_IMPORTS } },
+      { test: project('system', ['test/**/*.test.ts'], [UNIT, INTEGRATION]) },
+      { test: project('unit', [UNIT], [INTEGRATION], UNIT_SETUP) },
     ],
     // Many tests start several processes, so each worker gets two cores. But many wait, so fewer leave cores idle.
     maxWorkers: Math.max(3, Math.floor(availableParallelism() / 2)),
