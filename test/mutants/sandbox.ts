@@ -1,8 +1,9 @@
 /** A copy of this checkout to apply mutants to and run single tests in. */
 import { execFile } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { TEST_TIMEOUT_MS } from '../support/timeouts.ts';
 import type { Mutant } from './mutant.ts';
 
 export const ROOT = join(import.meta.dirname, '../..');
@@ -19,7 +20,7 @@ const COPIED = [
   'vitest.config.ts',
 ];
 /** Time limit for one test run. A mutant that makes a test hang should fail it, not block the table. */
-const RUN_MS_MAX = 300_000;
+const RUN_MS_MAX = 2 * TEST_TIMEOUT_MS;
 
 export interface Sandbox {
   readonly folder: string;
@@ -58,13 +59,10 @@ export interface Verdict {
   readonly failed: readonly string[];
 }
 
-/**
- * Runs the tests of `file` in the copy, or only those whose title contains `title`, and returns which passed and
- * failed.
- */
-export async function runTests({ folder }: Sandbox, file: string, title: string | null): Promise<Verdict> {
+/** Runs the tests of `file` in the copy whose title contains one of `wanted`, and returns which passed and failed. */
+export async function runTests({ folder }: Sandbox, file: string, wanted: readonly string[]): Promise<Verdict> {
   const output = join(folder, 'verdict.json');
-  const only = title === null ? [] : ['-t', title.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')];
+  const only = ['-t', wanted.map(RegExp.escape).join('|')];
   const vitest = join(folder, 'node_modules/vitest/vitest.mjs');
   rmSync(output, { force: true });
   await new Promise<void>(done => {
@@ -73,6 +71,7 @@ export async function runTests({ folder }: Sandbox, file: string, title: string 
     const env = { ...process.env, TEST_LONG: 'true' };
     execFile(process.execPath, args, { cwd: folder, env, timeout: RUN_MS_MAX }, () => done());
   });
+  if (!existsSync(output)) throw new Error(`${file} has not ended within ${RUN_MS_MAX} ms`);
   const { testResults } = JSON.parse(readFileSync(output, 'utf8')) as {
     testResults: { assertionResults: { title: string; fullName: string; status: string }[] }[];
   };

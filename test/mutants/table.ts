@@ -52,7 +52,7 @@ export async function runMutants(mutants: readonly Mutant[], onRow: (row: Row) =
     const rows: Row[] = [];
     for (const mutant of mutants) {
       const { file, test } = mutant.killedBy;
-      const { failed } = await withMutant(copy, mutant, () => runTests(copy, file, test));
+      const { failed } = await withMutant(copy, mutant, () => runTests(copy, file, [test]));
       const row = { mutant, sound: passing.get(file)!.includes(test), killed: failed.includes(test) };
       onRow(row);
       rows.push(row);
@@ -63,11 +63,12 @@ export async function runMutants(mutants: readonly Mutant[], onRow: (row: Row) =
   }
 }
 
-/** The titles of the tests that pass in each file without any mutant. */
+/** For each file, the titles of the mutants' tests that pass without any mutant. */
 async function passingTests(copy: Sandbox, mutants: readonly Mutant[]): Promise<Map<string, readonly string[]>> {
   const passing = new Map<string, readonly string[]>();
-  for (const file of new Set(mutants.map(each => each.killedBy.file))) {
-    passing.set(file, (await runTests(copy, file, null)).passed);
+  for (const [file, same] of Map.groupBy(mutants, each => each.killedBy.file)) {
+    const titles = same.map(each => each.killedBy.test);
+    passing.set(file, (await runTests(copy, file, titles)).passed);
   }
   return passing;
 }
