@@ -5,7 +5,9 @@ import { onTestFinished, vi } from 'vitest';
  * Runs `work`, and returns the delays in ms of the timeouts that it has started, and of those that it has not cleared.
  * Other timeouts are left out: test files share a process, in which libraries may still be busy with an earlier one.
  */
-export async function timeoutsOf(work: () => Promise<unknown>): Promise<{ started: number[]; uncleared: number[] }> {
+export async function timeoutsOf(
+  work: (started: () => number[]) => Promise<unknown>,
+): Promise<{ started: number[]; uncleared: number[] }> {
   const isOwn = new AsyncLocalStorage<true>();
   const delays = new Map<unknown, number>();
   const start = setTimeout;
@@ -16,7 +18,7 @@ export async function timeoutsOf(work: () => Promise<unknown>): Promise<{ starte
   });
   const clears = vi.spyOn(globalThis, 'clearTimeout');
   try {
-    await isOwn.run(true, work);
+    await isOwn.run(true, work, () => [...delays.values()]);
     const started = [...delays.values()];
     for (const [timer] of clears.mock.calls) delays.delete(timer);
     return { started, uncleared: [...delays.values()] };

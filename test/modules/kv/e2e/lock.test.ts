@@ -172,10 +172,11 @@ it('wrong clocks and false responses never yield a lock that the caller does not
   hidden = true;
   submitted.clear();
   const misled = new AbortController();
-  const { started } = await timeoutsOf(async () => {
+  const { started } = await timeoutsOf(async startedSoFar => {
     const retrying = take('long', { signal: misled.signal });
-    // One attempt at once, the ticket, and five attempts in turn with growing pauses between them.
-    await eventually('the caller has tried again and again', () => submitted.size >= 7);
+    await eventually('the caller pauses for long', () => startedSoFar().includes(2_000));
+    // One attempt at once, the ticket, and four attempts in turn. On a busy machine it may write the ticket again.
+    expect(submitted.size).toBeGreaterThanOrEqual(6);
     misled.abort(new Error('enough'));
     await expect(retrying).rejects.toThrow('enough');
   });
