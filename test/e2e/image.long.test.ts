@@ -11,10 +11,13 @@ import { eventually } from '../support/wait-until.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** What `node:26-slim` has, without a registry of images: a small Debian, this Node with its npm, and its user. */
+/**
+ * What `node:26-slim` has, without a registry of images: a small Debian, this Node with its npm, and its user. The
+ * namespaces keep the mounts of debootstrap from this machine.
+ */
 const STAND_IN = `
   rm -rf root
-  debootstrap --variant=minbase --include=libatomic1 bookworm root
+  unshare --mount --pid --fork debootstrap --variant=minbase --include=libatomic1 bookworm root
   chroot root useradd --uid 1000 --create-home node
   mkdir -p root/usr/local/lib/node_modules
   cp '${process.execPath}' root/usr/local/bin/
@@ -68,6 +71,9 @@ it('the image runs a node and its health check as user 1000', needs('root', proc
   const wallet = `env QUORATE_PASSPHRASE='${passphrase}' quorate --home net --rpc http://127.0.0.1:${rpc} wallet`;
   await run(wallet, 'send treasury --to org0 --amount 1.5 --token QRT');
   expect(await run(wallet, 'balance org0')).toMatch(/^QRT +1\.50$/m);
-  await run('sh -c \'kill "$(head -n 1 node.pid | cut -d " " -f 1)"\'');
+  // The container shares the ids of processes, too.
+  const pid = Number(await run('cat', 'node.pid'));
+  expect(pid).toBeGreaterThan(1);
+  process.kill(pid);
   expect(await exit).toEqual([0, null]);
 });
