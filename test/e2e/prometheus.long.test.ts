@@ -7,11 +7,14 @@ import { choosePorts } from '../../cli/network/ports.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
 import { loadConfig } from '../../node/home/config.ts';
+import { debianPackages } from '../support/outside-programs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { eventually } from '../support/wait-until.ts';
 import { signTransfer, startLoad } from './load.ts';
 import { DOCKER, panelQueries, variables } from './monitoring.ts';
 import { startTestNetwork, type TestNetwork } from './network.ts';
+
+await debianPackages('prometheus');
 
 /** Returns the metrics address of the node that corresponds to a container. */
 const addressOf = ({ nodes }: TestNetwork, name: string): string => {

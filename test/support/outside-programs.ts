@@ -26,12 +26,12 @@ export async function installed(name: string, script: string): Promise<string> {
   return directory;
 }
 
-/** Installs packages of Debian, unless they are there. That needs root. */
-export const debianPackages = (...names: readonly string[]): Promise<string> =>
-  sh(`dpkg -s $NAMES || { apt-get update -qq; apt-get install -y -qq $NAMES; }`, tmpdir(), {
-    NAMES: names.join(' '),
-    DEBIAN_FRONTEND: 'noninteractive',
-  });
+/** Installs the packages of Debian that are missing. On other systems, and without root, that is left to the user. */
+export async function debianPackages(...names: readonly string[]): Promise<void> {
+  if (process.getuid?.() !== 0 || !existsSync('/etc/debian_version')) return;
+  const env = { NAMES: names.join(' '), DEBIAN_FRONTEND: 'noninteractive' };
+  await sh('dpkg -s $NAMES || { apt-get update -qq; apt-get install -y -qq $NAMES; }', tmpdir(), env);
+}
 
 /**
  * Installs packages of conda-forge, such as `vault` or `kubernetes-server=1.34`, and returns the directory of their

@@ -16,6 +16,7 @@ import { canonicalUri, classUriOf } from '../../../../modules/supply/rules/epcis
 import { startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { LONG, sized } from '../../../support/long.ts';
 import { needs } from '../../../support/needs.ts';
+import { debianPackages } from '../../../support/outside-programs.ts';
 import { rowsIn } from '../../../support/spreadsheet.ts';
 import { runCli } from '../../../unit/cli/run.ts';
 import {
@@ -31,6 +32,8 @@ import {
 } from '../rules/event-builders.ts';
 import { hashOf } from '../rules/harness.ts';
 import { amount, to } from '../rules/ids.ts';
+
+if (!LONG.skip) await debianPackages('libreoffice-calc-nogui');
 
 let network: UserNetwork;
 let record: (member: number, ...events: Bytes[]) => Promise<boolean>;
