@@ -31,7 +31,7 @@ const SCENARIOS = [
   'e2e/failover',
   'e2e/wipe',
   'e2e/snapshot',
-  'e2e/backup',
+  'e2e/reconnection',
   'e2e/engine-change',
   'e2e/staking',
   'e2e/signer',

@@ -3,11 +3,13 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+export const PASSPHRASE = 'only for tests';
+
 export type Program = (...args: readonly string[]) => Promise<string>;
 
 /** Returns the command line of a checkout or a package. It resolves to the output, and rejects if the command fails. */
 export function programOf(root: string, cwd: string, settings: NodeJS.ProcessEnv = {}): Program {
-  const env = { ...process.env, QUORATE_PASSPHRASE: 'only for tests', ...settings };
+  const env = { ...process.env, QUORATE_PASSPHRASE: PASSPHRASE, ...settings };
   const launcher = join(root, 'cli', 'quorate.js');
   return async (...args) => (await promisify(execFile)(process.execPath, [launcher, ...args], { cwd, env })).stdout;
 }

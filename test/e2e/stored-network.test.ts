@@ -3,12 +3,13 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { KEYS_LISTED, RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
-import { call, programOf, runLine, whileUp } from '../compat/program.ts';
+import { call, PASSPHRASE, type Program, runLine, whileUp } from '../compat/program.ts';
 import type { Recording } from '../compat/record-network.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { runCli } from '../unit/cli/run.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -20,6 +21,17 @@ async function moveToFreePorts(config: string): Promise<void> {
   writeFileSync(config, settings);
 }
 
+/** Runs commands within this process, which works in `cwd` until the test ends. */
+function programIn(cwd: string): Program {
+  process.chdir(cwd);
+  onTestFinished(() => process.chdir(ROOT));
+  return async (...args) => {
+    const { code, stdout, stderr } = await runCli(args, { env: { QUORATE_PASSPHRASE: PASSPHRASE } });
+    expect(code, stdout + stderr).toBe(0);
+    return stdout;
+  };
+}
+
 /** The chain may have grown since the start. */
 const lasting = ({ height: _, ...others }) => others;
 
@@ -27,7 +39,7 @@ it.each(globSync('test/compat/network-*.tar.gz', { cwd: ROOT }))('verifies, answ
   const cwd = temporaryDirectory();
   execFileSync('tar', ['-xzf', join(ROOT, file), '--no-same-owner'], { cwd });
   const { answers, outputs = [], proofs }: Recording = JSON.parse(readFileSync(join(cwd, 'recording.json'), 'utf8'));
-  const quorate = programOf(ROOT, cwd);
+  const quorate = programIn(cwd);
   await moveToFreePorts(join(cwd, 'net/node0/config.toml'));
 
   await quorate('node', 'verify', '--home', 'net/node0');
