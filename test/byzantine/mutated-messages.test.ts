@@ -33,11 +33,11 @@ const STEPS_APART = 5;
 const { cluster, adversary, load, monitor } = await startAttackHarness('byzantine-messages');
 
 /** Repeats `step` until `done`, but for a minimum time, and expects that the network makes progress. */
-async function campaign(title: string, step: () => void, done: () => boolean): Promise<void> {
+async function campaign(title: string, step: () => void, done: () => boolean | Promise<boolean>): Promise<void> {
   await monitor.expectProgressUnder(title, () => repeat(step, done));
 }
 
-async function repeat(step: () => void, done: () => boolean): Promise<void> {
+async function repeat(step: () => void, done: () => boolean | Promise<boolean>): Promise<void> {
   const startedAt = performance.now();
   for (;;) {
     const stepStart = performance.now();
@@ -45,7 +45,7 @@ async function repeat(step: () => void, done: () => boolean): Promise<void> {
     await pause(Math.max(STEP_MS, STEPS_APART * (performance.now() - stepStart)));
     const elapsedMs = performance.now() - startedAt;
     if (elapsedMs > ATTACK_MS_MAX) break;
-    if (elapsedMs > ATTACK_MS_MIN && done()) break;
+    if (elapsedMs > ATTACK_MS_MIN && (await done())) break;
   }
 }
 
@@ -127,6 +127,7 @@ describe('a Byzantine validator', () => {
 
   it('cannot cause a fork by equivocating, and is reported with evidence that anyone can verify', async () => {
     let turns = 0;
+    const allEvidence = async () => (await Promise.all(cluster.nodes.map(evidenceOf))).flat();
     await campaign(
       'equivocation',
       onLeaderTurn(() => {
@@ -138,9 +139,10 @@ describe('a Byzantine validator', () => {
         propose(other, [b, c]);
         turns++;
       }),
-      () => turns >= 5,
+      // On a busy machine a turn may be over before its messages arrive.
+      async () => turns >= 5 && new Set((await allEvidence()).map(each => each.phase)).size >= 3,
     );
-    const evidence = (await Promise.all(cluster.nodes.map(evidenceOf))).flat();
+    const evidence = await allEvidence();
     expect(new Set(evidence.map(each => each.phase))).toEqual(new Set(['proposal', 'prepare', 'commit']));
     for (const { offender, first, second, ...slot } of evidence) {
       expect(offender).toBe(`ed25519:${cluster.adversary.validator.slice(2)}`);
