@@ -165,7 +165,7 @@ test('tells onRetry if all nodes are cut off from their network', LONG, async ()
   isolated.ledger.condition.unready = 'no peers';
   const stop = new AbortController();
   const options: SubscribeOptions = { signal: stop.signal, onRetry: ({ message }) => stop.abort(message) };
-  await expect(first(1, [isolated.url, isolated.url], 'blocks', options)).rejects.toContain('cut off');
+  await expect(first(1, [isolated.url, isolated.url], 'blocks', options)).rejects.toMatch(/may lack .*: no peers/);
 });
 
 test('switches to a node that still has the blocks, and throws PRUNED if none does', async () => {

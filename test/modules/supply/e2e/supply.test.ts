@@ -128,7 +128,10 @@ it(
   LONG,
   async () => {
     await stopNode(network.homes[1]!);
-    const { code, stdout, stderr } = await supply('supply', 'capture', HARVEST, '--timeout', '3s');
+    // Master data comes first, and is compared with the ledger's, which needs a node that is up to date.
+    const events = join(network.scratch, 'events.jsonld');
+    writeFileSync(events, JSON.stringify({ ...JSON.parse(readFileSync(HARVEST, 'utf8')), epcisHeader: undefined }));
+    const { code, stdout, stderr } = await supply('supply', 'capture', events, '--timeout', '3s');
     expect(stdout).toMatch(/0 refused, 9 unknown\n$/);
     expect(stderr).toMatch(
       /^waiting for the network: 0 of 9 .*\nerror: OUTCOME_UNKNOWN: .* 9 of 9 .*; run the same command again/,
