@@ -73,7 +73,7 @@ it(
   async () => {
     const now = Date.now();
     let id = '';
-    const node = await startStubServer((method, { tx }): StubAnswer => {
+    const node = await startStubServer((method, { tx } = {}): StubAnswer => {
       if (method === 'chain_getStatus') return { result: { chainId: 'test', now: new Date(now).toISOString() } };
       if (method === 'kv_get')
         return { result: { key: 'job', createRevision: 1, until: new Date(now + 60_000).toISOString(), height: 1 } };
