@@ -45,17 +45,20 @@ export function startInstallations(ports: ServicePorts): Installations {
 
   const has = (hash: Hash): boolean => unlessBroken(() => isIntact(hash)) ?? false;
   const find: Installations['find'] = hash => unlessBroken(() => findInstalled(home, hash));
+  const lateSignatures = guardLateSignatures(ports, find);
   return {
     find,
     has,
-    guard: guardLateSignatures(ports, find),
+    guard: lateSignatures,
     async ask(peer, hash) {
       for await (const frame of request(peer, fromHex(hash)!, AbortSignal.timeout(ANSWER_TIMEOUT_MS), ANSWER_BYTES_MAX))
         return frame.ok ? frame.value[0] === 1 : null;
       return null;
     },
     async *answer(question): AsyncGenerator<Bytes> {
-      if (question.length === HASH_LENGTH) yield Uint8Array.of(Number(has(toHex(question) as Hash)));
+      if (question.length === HASH_LENGTH) return yield Uint8Array.of(Number(has(toHex(question) as Hash)));
+      const answer = await lateSignatures.answer(question).catch(() => null);
+      if (answer !== null) yield answer;
     },
     async stop() {},
   };

@@ -6,6 +6,7 @@
 import { type Parsed, parseFile } from '../realm/parse.ts';
 import { type AnyNode, declaredBy, isFunction, lineOf, type NodeOf, nodesOf } from '../realm/syntax.ts';
 import { CONTRACT, readBundle } from './format.ts';
+import { indirectEntryIn } from './problems.ts';
 
 interface Code {
   readonly file: Parsed;
@@ -125,6 +126,8 @@ function keyFunctionsOf(bundle: string): Map<string, Code> {
 
 /** Returns null if the next bundle has all key functions of the running one. */
 export function keysProblem(running: string, next: string): string | null {
+  const hidden = indirectEntryIn(running) ?? indirectEntryIn(next);
+  if (hidden !== undefined) return `the key functions cannot be compared, so stored values could be lost: ${hidden}`;
   const kept = keyFunctionsOf(next);
   const [, lost] =
     keyFunctionsOf(running)

@@ -21,6 +21,9 @@ const INSTEAD: Readonly<Record<string, string>> = {
   substr: 'use slice',
 };
 
+const ENTRY = /^(entry|listedEntry)$/;
+const INDIRECT_ENTRY = '`entry` or `listedEntry` other than in a direct call: an upgrade has to find the key functions';
+
 /** By the name of a variable, its first value, or else what declares it. */
 type Scope = ReadonlyMap<string, AnyNode>;
 
@@ -54,11 +57,15 @@ interface Defined {
   readonly methods: Set<string | null>;
 }
 
+/** The specifiers with which a file imports from the contract, or exports from it. */
+const contractIn = (program: AnyNode): AnyNode[] =>
+  childrenOf(program).flatMap((node): AnyNode[] =>
+    'specifiers' in node && node.source?.value === CONTRACT ? node.specifiers : [],
+  );
+
 function addDefinitions({ fields, methods }: Defined, program: AnyNode): void {
   const nodes = nodesOf(program);
-  const imported = nodes.flatMap(node =>
-    node.type === 'ImportDeclaration' && node.source.value === CONTRACT ? node.specifiers.flatMap(declaredBy) : [],
-  );
+  const imported = contractIn(program).flatMap(declaredBy);
   function isData(value: AnyNode): boolean {
     const named = value.type === 'CallExpression' ? value.callee : value;
     return named.type === 'Identifier' ? imported.includes(named.name) : /Literal|Array|Object|Binary/.test(value.type);
@@ -86,6 +93,29 @@ function refusedIn(program: AnyNode, { fields, methods }: Defined): Refused[] {
   const scopes: Scope[] = [];
   const declarerOf = (name: string): AnyNode | undefined => scopes.findLast(scope => scope.has(name))?.get(name);
   const resolved = (node: AnyNode): AnyNode => (node.type === 'Identifier' && declarerOf(node.name)) || node;
+
+  const contract = contractIn(program);
+
+  /** Whether its value is `entry` or `listedEntry`, or the whole contract with those in it. */
+  function reachesEntry(node: AnyNode, parent: AnyNode): boolean {
+    const named = node.type === 'MemberExpression' ? node.object : node;
+    const specifier = named.type === 'Identifier' && declarerOf(named.name);
+    if (!specifier || !contract.includes(specifier)) return false;
+    if (specifier.type === 'ImportSpecifier') return ENTRY.test((specifier.imported as NodeOf<'Identifier'>).name);
+    if (node.type === 'MemberExpression') return node.computed || ENTRY.test(nameOf(node)!);
+    return parent.type !== 'MemberExpression';
+  }
+
+  function isIndirectEntry(node: AnyNode, parent: AnyNode): boolean {
+    if (node.type === 'ExportSpecifier')
+      return contract.includes(node)
+        ? ENTRY.test((node.local as NodeOf<'Identifier'>).name)
+        : reachesEntry(node.local, node);
+    if ((node.type === 'Identifier' && !isVariable(node, parent)) || !reachesEntry(node, parent)) return false;
+    if (parent.type !== 'CallExpression' || parent.callee !== node || ('computed' in node && node.computed))
+      return true;
+    return parent.arguments.some(({ type }) => type === 'SpreadElement');
+  }
 
   function isIterator(node: AnyNode): boolean {
     const name = node.type === 'CallExpression' && node.arguments.length === 0 ? nameOf(node.callee) : null;
@@ -117,6 +147,7 @@ function refusedIn(program: AnyNode, { fields, methods }: Defined): Refused[] {
     /^(concat|max|min|push|splice|unshift)$/.test(nameOf(node) ?? '') && !methods.has(nameOf(node));
 
   function refusalOf(node: AnyNode, parent: AnyNode): string | null {
+    if (isIndirectEntry(node, parent)) return INDIRECT_ENTRY;
     if (node.type === 'MemberExpression') return memberRefusal(node, parent);
     if (node.type === 'Identifier' && isVariable(node, parent))
       return declarerOf(node.name) || isGlobal(node.name) ? null : missingGlobal(node.name);
@@ -152,3 +183,7 @@ export function problemsOf(files: readonly Parsed[]): string[] {
 
 /** For a bundle that can be loaded. An earlier release may have packed it without these checks. */
 export const problemsOfBundle = (bundle: string): string[] => problemsOf(readBundle(bundle).map(parseFile));
+
+/** Returns the first problem that hides a key function. */
+export const indirectEntryIn = (bundle: string): string | undefined =>
+  problemsOfBundle(bundle).find(problem => problem.endsWith(INDIRECT_ENTRY));

@@ -24,7 +24,7 @@ export interface Signers {
 }
 
 /** As long as a proposal of the validators is open. A forgotten signature must not complete a request much later. */
-export const SIGNATURE_LIFETIME_MS = 7 * DAY_MS;
+const SIGNATURE_LIFETIME_MS = 7 * DAY_MS;
 
 export const signedKind = (module: string): string => `${module}.signed`;
 export const SIGNED_ATTRIBUTES: EventAttributes = {

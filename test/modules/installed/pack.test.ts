@@ -151,6 +151,20 @@ describe('packing finds what the realm lacks, in a branch that never runs', () =
     expect(() => pack(withUnused(line))).toThrow(`module.ts:2: a module cannot use ${reason}`);
   });
 
+  it.each([
+    "import { entry as e } from 'quorate/module'; const kept = e;",
+    "import { entry as e, listedEntry as l } from 'quorate/module'; const f = x => (x ? l : e)(x, id => id);",
+    "import { entry as e } from 'quorate/module'; const f = (...all) => e(...all);",
+    "import { entry as e } from 'quorate/module'; export { e };",
+    "export { listedEntry as kept } from 'quorate/module';",
+    "import * as q from 'quorate/module'; const { entry: kept } = q;",
+    "import * as q from 'quorate/module'; const kept = q.entry;",
+    "import * as q from 'quorate/module'; const f = x => q['entry'](x, id => id);",
+  ])('%s', source => {
+    const folder = folderWith({ 'module.ts': `${withUnused()}\nimport './other.ts';`, 'other.ts': source });
+    expect(() => packFolder(folder)).toThrow('other.ts:1: a module cannot use `entry` or `listedEntry` other than');
+  });
+
   it('all at once, in all files', () => {
     const files = {
       'module.ts': `${withUnused('x.normalize(); Date.now();', 'try {} catch {}')}\nimport './other.ts';`,
@@ -165,6 +179,7 @@ describe('packing finds what the realm lacks, in a branch that never runs', () =
     const own = withUnused(
       'struct({ link: amount, name: amount }); x.link; const { name } = x;',
       'const tools = { search(a) { return a; }, keys: () => [] }; tools.search(1); tools.keys().length; x.source = 1; x.source;',
+      'q.entry(x, id => id); for (const entry of x) y({ entry }, entry);',
       'add.apply(x, y); Object.keys(x).map(later); q.union({}); function later() { return later; }',
       'switch (x) { case 1: const z = 1; default: z; } for (const [k, { v }] of x) k + v; x.toString();',
     );

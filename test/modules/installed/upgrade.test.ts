@@ -81,6 +81,16 @@ it.each([
   expect(problemOf(before, {}, stored)).toBeNull();
 });
 
+it('an upgrade is refused if either version hides its key function behind a variable', () => {
+  const aliased = (expression: string) => ({
+    helpers: 'const kept = entry;',
+    made: `kept(uint(), ${keyed(expression).key})`,
+  });
+  const refusal = /cannot be compared, so stored values could be lost: module.ts:2:/;
+  expect(problemOf(aliased('id'), aliased("id.replaceAll('ß', 'ss')"), { Maß: 1 })).toMatch(refusal);
+  expect(problemOf(keyed('id'), aliased('id'), { a: 1 })).toMatch(refusal);
+});
+
 it('an upgrade may lay a key function out otherwise, rename its variables, and change what it does not use', () => {
   const before = { ...keyed('id.slice(0, MAX)'), helpers: 'const MAX = 16, id = text(10);' };
   const key = `name /* of the order */ =>\n "vault/d/" + name.slice(0, LENGTH)`;

@@ -35,10 +35,13 @@ export default ledgerModule({ name: 'tally', operations: [add] });
   appendFileSync(join(observer.home, 'config.toml'), '\n[sync]\nreplayBlocksMax = 4\n');
   await startFromSnapshot(observer);
   await eventually('the observer is ready', () => isHealthy(observer.url, 'ready'));
-  expect(await sign(1, 1, observer)).toBe('BLOCKS_NEEDED');
+  // It lacks those blocks, and asks its peers.
+  expect([await sign(1, 1, observer), await sign(1, 4, observer)]).toEqual(['ALREADY_RUN', 'missing 0']);
   await stopNode(node.home);
   await start(node);
   expect([await sign(1, 1), await sign(0, 2), await sign(1, 3)]).toEqual(['ALREADY_RUN', 'ALREADY_RUN', 'missing 0']);
   // Who has signed it can ask for it again, and from then on the ledger has the record.
   expect([await sign(0, 1), await sign(1, 1)]).toEqual(['missing 0', 'missing ']);
+  await Promise.all(nodes.slice(0, 2).map(({ home }) => stopNode(home)));
+  expect(await sign(1, 5, observer)).toBe('BLOCKS_NEEDED');
 });
