@@ -86,9 +86,11 @@ const foreign: [string, string[], (copy: string) => void] = [
 
 describe('the doctor', () => {
   it('finds no problem with a healthy running node, and leaves no files behind', async () => {
-    const before = readdirSync(join(home(), 'data'));
+    // The node deletes this mark when it first votes.
+    const files = () => readdirSync(join(home(), 'data')).filter(name => name !== 'unused-key');
+    const before = files();
     expect(await problemsOf(home())).toEqual([]);
-    expect(readdirSync(join(home(), 'data'))).toEqual(before);
+    expect(files()).toEqual(before);
     const { stdout } = await spawnCli(['doctor', '--home', home()]);
     expect(stdout).toMatch(/^ok +ports +in use by this node, process \d+$/m);
     expect(stdout).toMatch(/^ok +health /m);
