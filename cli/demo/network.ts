@@ -54,7 +54,7 @@ export async function createDemoNetwork(
   writeMarker(home);
   const nodes = nodeHomes(home);
   const urls = nodes.map(node => node.rpcUrl);
-  const clients = roundRobinClients(urls);
+  const clients = roundRobinClients({ urls });
   return {
     home,
     genesisFile: join(home, 'genesis.json'),

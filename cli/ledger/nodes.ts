@@ -23,8 +23,8 @@ export interface Nodes {
 }
 
 /** Returns a client for each node, to spread batches over all of them. Each client falls back to the other nodes. */
-export const roundRobinClients = (urls: readonly string[], pin?: NetworkPin): readonly Rpc[] =>
-  urls.map((_, i) => rpcClient({ urls: [...urls.slice(i), ...urls.slice(0, i)], pin }));
+export const roundRobinClients = ({ urls, consistency, pin }: Omit<Nodes, 'rpc'>): readonly Rpc[] =>
+  urls.map((_, i) => rpcClient({ urls: [...urls.slice(i), ...urls.slice(0, i)], consistency, pin }));
 
 export const nodesAt = (urls: readonly string[], consistency?: Consistency, pin?: NetworkPin): Nodes => ({
   urls,

@@ -71,7 +71,7 @@ export async function serve(settings: Settings, given: Context): Promise<void> {
       const { rpc, urls } = await selectSynced(context);
       if (onConflict === 'flag') await checkCanFlag(rpc);
       const ports = {
-        nodes: roundRobinClients(urls, context.pin),
+        nodes: roundRobinClients({ urls, pin: context.pin }),
         chainInfo: await chainInfoFromNode(rpc),
         wallet,
         onConflict,

@@ -163,7 +163,7 @@ async function pay(
   options: Options,
   due: readonly Payment[],
 ): Promise<readonly Payment[]> {
-  const { output, urls } = context;
+  const { output } = context;
   const sent = new Map<string, Payment>();
   async function* signed() {
     for (const payment of due) {
@@ -181,7 +181,7 @@ async function pay(
   const showProgress = output.progress('Payments', due.length);
   const release = onTerminationSignal(() => output.fault(outcomeUnknown('interrupted while payments were being sent')));
   try {
-    await submitMany(roundRobinClients(urls), signed(), {
+    await submitMany(roundRobinClients(context), signed(), {
       signal,
       onOutcome({ id }, outcome) {
         timer.refresh();

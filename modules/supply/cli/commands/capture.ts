@@ -74,7 +74,7 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
   const { home, rpc, urls, output } = await selectSynced(context);
   if (options.onConflict === 'flag') await checkCanFlag(rpc);
   const ports = {
-    nodes: roundRobinClients(urls),
+    nodes: roundRobinClients({ ...context, urls }),
     chainInfo: await chainInfoFromNode(rpc),
     wallet: await openSignatory({ home, output }, options.wallet, options),
     timeoutMs: options.timeout,

@@ -93,7 +93,7 @@ async function describe(file: string, options: DescribeOptions, context: Context
   await checkRulesVersion(rpc, DESCRIPTIONS_KEPT, 'master data');
   let showDone: ((done: number) => void) | undefined;
   const ports = {
-    nodes: roundRobinClients(urls),
+    nodes: roundRobinClients({ ...context, urls }),
     chainInfo: await chainInfoFromNode(rpc),
     wallet: await openSignatory({ home, output }, options.wallet, options),
     timeoutMs: options.timeout,
