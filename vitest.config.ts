@@ -6,7 +6,7 @@ import { summary } from './test/support/summary.ts';
 import { TEST_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './test/support/timeouts.ts';
 
 export const LONG_FILES = 'test/**/*.long.test.ts';
-export const SETUP = ['test/support/environment.ts', 'test/support/equality.ts', 'test/support/derived-keys.ts'];
+export const SETUP = ['environment', 'equality', 'derived-keys', 'seed'].map(name => `test/support/${name}.ts`);
 const UNIT_SETUP = [...SETUP, 'test/support/no-processes.ts'];
 
 const UNIT = 'test/{unit,modules,gateways}/**/*.test.ts';

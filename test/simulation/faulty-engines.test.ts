@@ -3,7 +3,7 @@
  * faults.
  */
 import { describe, expect, it } from 'vitest';
-import { longCases } from '../support/long.ts';
+import { longCases, sized } from '../support/long.ts';
 import { excessive, profileOf } from './engine-profiles.ts';
 import {
   echoesRequests,
@@ -94,7 +94,7 @@ it('a standstill is reported with the state of each node', () => {
 const SHRUNK_FAULTS_MAX = 20;
 
 describe('an engine that sends every message twice', () => {
-  const SEEDS = 10;
+  const SEEDS = sized(3, 10);
 
   it.each<[string, string[]]>([
     ['paxos', ['accept', 'beat']],

@@ -13,6 +13,7 @@ import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { openStateCache, type StateCache } from '../../../../node/state/state-cache.ts';
 import { loadTree } from '../../../../node/state/state-loading.ts';
+import { sized } from '../../../support/long.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { openUnnamedFile } from '../storage/fixtures.ts';
 
@@ -105,7 +106,7 @@ describe('a state larger than its cache', () => {
           reads += cache.reads;
         },
       ),
-      { numRuns: 20, seed: 1 },
+      { numRuns: sized(8, 20), seed: 1 },
     );
     expect(pages).toBeGreaterThan(100);
     expect(reads).toBeGreaterThan(1_000);

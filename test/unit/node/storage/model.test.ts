@@ -5,6 +5,7 @@ import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts
 import type { BlockId } from '../../../../ledger/types/ids.ts';
 import type { LazyList } from '../../../../node/storage/lazy-list.ts';
 import type { CommittedBlock, Store } from '../../../../node/storage/store.ts';
+import { sized } from '../../../support/long.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { finalize, GENESIS, makeBlock } from './chain.ts';
 import { open, stateOf, write } from './fixtures.ts';
@@ -125,7 +126,7 @@ describe('a store after any steps', () => {
         await compare(store, model);
         await store.close();
       }),
-      { numRuns: 20 },
+      { numRuns: sized(8, 20) },
     );
   });
 });

@@ -6,6 +6,7 @@ import { BUCKET } from '../../../../node/storage/level/database-keys.ts';
 import { openLevel } from '../../../../node/storage/level/level.ts';
 import { JOURNAL_LIMITS } from '../../../../node/storage/state-journal.ts';
 import type { StateView } from '../../../../node/storage/state-store.ts';
+import { sized } from '../../../support/long.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { finalize, makeChain } from './chain.ts';
 import { open, stateOf } from './fixtures.ts';
@@ -59,7 +60,7 @@ it('gives every reader the state of one block, whatever is journaled, checkpoint
       await readViews();
       await store.close();
     }),
-    { numRuns: 40 },
+    { numRuns: sized(15, 40) },
   );
 });
 
