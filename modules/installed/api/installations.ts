@@ -6,10 +6,9 @@ import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Service, ServicePorts } from '../../../node/module.ts';
 import { bundleFile, findInstalled, readInstalled } from '../bundle/folder.ts';
 import type { LoadedModule } from '../realm/load.ts';
+import { askPeer } from './ask-peer.ts';
 import { guardLateSignatures } from './late-signatures.ts';
-
-const ANSWER_TIMEOUT_MS = 3_000;
-const ANSWER_BYTES_MAX = 64;
+import { UnrecordedRuns } from './unrecorded-runs.ts';
 
 export interface Installations extends Service {
   /** Returns null if this node lacks the bundle, or cannot use it. */
@@ -30,7 +29,7 @@ function unlessBroken<T>(read: () => T | null): T | null {
 }
 
 export function startInstallations(ports: ServicePorts): Installations {
-  const { home, request } = ports;
+  const { home } = ports;
   /** A file is hashed again only when it has changed. Only an operator adds to these. */
   const checked = new Map<Hash, string>();
 
@@ -45,19 +44,19 @@ export function startInstallations(ports: ServicePorts): Installations {
 
   const has = (hash: Hash): boolean => unlessBroken(() => isIntact(hash)) ?? false;
   const find: Installations['find'] = hash => unlessBroken(() => findInstalled(home, hash));
-  const lateSignatures = guardLateSignatures(ports, find);
+  const runs = new UnrecordedRuns(ports);
   return {
     find,
     has,
-    guard: lateSignatures,
+    guard: guardLateSignatures(ports, runs, find),
     async ask(peer, hash) {
-      for await (const frame of request(peer, fromHex(hash)!, AbortSignal.timeout(ANSWER_TIMEOUT_MS), ANSWER_BYTES_MAX))
-        return frame.ok ? frame.value[0] === 1 : null;
-      return null;
+      const answer = await askPeer(ports, peer, fromHex(hash)!);
+      return answer && answer[0] === 1;
     },
     async *answer(question): AsyncGenerator<Bytes> {
       if (question.length === HASH_LENGTH) return yield Uint8Array.of(Number(has(toHex(question) as Hash)));
-      const answer = await lateSignatures.answer(question).catch(() => null);
+      // A damaged block leaves the question to the other peers.
+      const answer = await runs.answer(question).catch(() => null);
       if (answer !== null) yield answer;
     },
     async stop() {},

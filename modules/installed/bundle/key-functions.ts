@@ -3,10 +3,10 @@
  * key was made of. So the code must stay the same: each key function, and all that it refers to.
  */
 
-import { type Parsed, parseFile } from '../realm/parse.ts';
+import { type Parsed, parseFile, problemLines } from '../realm/parse.ts';
 import { type AnyNode, declaredBy, isFunction, lineOf, type NodeOf, nodesOf } from '../realm/syntax.ts';
 import { CONTRACT, readBundle } from './format.ts';
-import { indirectEntryIn } from './problems.ts';
+import { indirectEntriesIn } from './indirect-entries.ts';
 
 interface Code {
   readonly file: Parsed;
@@ -50,8 +50,8 @@ function piecesOf(node: AnyNode): unknown[] | null {
 }
 
 /** Returns the key functions of a bundle by their code, without layout and the names of variables. */
-function keyFunctionsOf(bundle: string): Map<string, Code> {
-  const definitions = readBundle(bundle).map(parseFile).flatMap(definitionsIn);
+function keyFunctionsOf(files: readonly Parsed[]): Map<string, Code> {
+  const definitions = files.flatMap(definitionsIn);
   const calls = definitions.flatMap(within =>
     nodesOf(within.node).flatMap((node): Call[] =>
       node.type === 'CallExpression' ? [{ ...within, node, within }] : [],
@@ -126,11 +126,13 @@ function keyFunctionsOf(bundle: string): Map<string, Code> {
 
 /** Returns null if the next bundle has all key functions of the running one. */
 export function keysProblem(running: string, next: string): string | null {
-  const hidden = indirectEntryIn(running) ?? indirectEntryIn(next);
+  const before = readBundle(running).map(parseFile);
+  const after = readBundle(next).map(parseFile);
+  const [hidden] = [...before, ...after].flatMap(file => problemLines(file, indirectEntriesIn(file.program)));
   if (hidden !== undefined) return `the key functions cannot be compared, so stored values could be lost: ${hidden}`;
-  const kept = keyFunctionsOf(next);
+  const kept = keyFunctionsOf(after);
   const [, lost] =
-    keyFunctionsOf(running)
+    keyFunctionsOf(before)
       .entries()
       .find(([text]) => !kept.has(text)) ?? [];
   if (lost === undefined) return null;

@@ -3,10 +3,12 @@
  * no part of the rules. It has no types, so it goes by names: one that is absent somewhere, and that no file defines.
  */
 import { ABSENT } from '../realm/absent.ts';
-import { isAllowed, missingGlobal } from '../realm/language.ts';
+import { missingGlobal } from '../realm/language.ts';
 import { isGlobal, isVariable, type Parsed, parseFile, problemLines, type Refused } from '../realm/parse.ts';
-import { type AnyNode, assignedBy, childrenOf, declaredBy, isFunction, type NodeOf, nodesOf } from '../realm/syntax.ts';
-import { CONTRACT, readBundle } from './format.ts';
+import { type AnyNode, assignedBy, declaredBy, isFunction, type NodeOf, nodesOf } from '../realm/syntax.ts';
+import { readBundle } from './format.ts';
+import { indirectEntriesIn } from './indirect-entries.ts';
+import { contractIn, walkOf } from './scopes.ts';
 
 /** Some values lack these, and others have them. */
 const AMBIGUOUS = /^(every|filter|find|flatMap|forEach|from|length|map|prototype|reduce|some|toString)$/;
@@ -21,28 +23,6 @@ const INSTEAD: Readonly<Record<string, string>> = {
   substr: 'use slice',
 };
 
-const ENTRY = /^(entry|listedEntry)$/;
-const INDIRECT_ENTRY = '`entry` or `listedEntry` other than in a direct call: an upgrade has to find the key functions';
-
-/** By the name of a variable, its first value, or else what declares it. */
-type Scope = ReadonlyMap<string, AnyNode>;
-
-const declarersIn = (node: AnyNode): AnyNode[] =>
-  childrenOf(node).flatMap(child =>
-    /Declaration$|SwitchCase/.test(child.type) && !isFunction(child) ? declarersIn(child) : child,
-  );
-
-function scopeOf(node: AnyNode): Scope {
-  const scope = new Map<string, AnyNode>();
-  if (isFunction(node)) for (const name of declaredBy(node)) scope.set(name, node.body);
-  for (const child of declarersIn(node)) {
-    if (child.type === 'FunctionDeclaration' && child.id) scope.set(child.id.name, child);
-    const value = child.type === 'VariableDeclarator' && child.id.type === 'Identifier' ? child.init : null;
-    if (!isFunction(child)) for (const name of declaredBy(child)) scope.set(name, value ?? child);
-  }
-  return scope;
-}
-
 /** The name of a field that is read or written, if the source shows it. */
 function nameOf(node: AnyNode | undefined): string | null {
   if (node?.type !== 'MemberExpression' && node?.type !== 'Property') return null;
@@ -56,12 +36,6 @@ interface Defined {
   /** Those of them that can be functions. */
   readonly methods: Set<string | null>;
 }
-
-/** The specifiers with which a file imports from the contract, or exports from it. */
-const contractIn = (program: AnyNode): AnyNode[] =>
-  childrenOf(program).flatMap((node): AnyNode[] =>
-    'specifiers' in node && node.source?.value === CONTRACT ? node.specifiers : [],
-  );
 
 function addDefinitions({ fields, methods }: Defined, program: AnyNode): void {
   const nodes = nodesOf(program);
@@ -89,33 +63,8 @@ function callRefusal(name: string, [first, second]: readonly AnyNode[]): string 
 }
 
 function refusedIn(program: AnyNode, { fields, methods }: Defined): Refused[] {
-  const refused: Refused[] = [];
-  const scopes: Scope[] = [];
-  const declarerOf = (name: string): AnyNode | undefined => scopes.findLast(scope => scope.has(name))?.get(name);
+  const { declarerOf, refused } = walkOf(program);
   const resolved = (node: AnyNode): AnyNode => (node.type === 'Identifier' && declarerOf(node.name)) || node;
-
-  const contract = contractIn(program);
-
-  /** Whether its value is `entry` or `listedEntry`, or the whole contract with those in it. */
-  function reachesEntry(node: AnyNode, parent: AnyNode): boolean {
-    const named = node.type === 'MemberExpression' ? node.object : node;
-    const specifier = named.type === 'Identifier' && declarerOf(named.name);
-    if (!specifier || !contract.includes(specifier)) return false;
-    if (specifier.type === 'ImportSpecifier') return ENTRY.test((specifier.imported as NodeOf<'Identifier'>).name);
-    if (node.type === 'MemberExpression') return node.computed || ENTRY.test(nameOf(node)!);
-    return parent.type !== 'MemberExpression';
-  }
-
-  function isIndirectEntry(node: AnyNode, parent: AnyNode): boolean {
-    if (node.type === 'ExportSpecifier')
-      return contract.includes(node)
-        ? ENTRY.test((node.local as NodeOf<'Identifier'>).name)
-        : reachesEntry(node.local, node);
-    if ((node.type === 'Identifier' && !isVariable(node, parent)) || !reachesEntry(node, parent)) return false;
-    if (parent.type !== 'CallExpression' || parent.callee !== node || ('computed' in node && node.computed))
-      return true;
-    return parent.arguments.some(({ type }) => type === 'SpreadElement');
-  }
 
   function isIterator(node: AnyNode): boolean {
     const name = node.type === 'CallExpression' && node.arguments.length === 0 ? nameOf(node.callee) : null;
@@ -147,7 +96,6 @@ function refusedIn(program: AnyNode, { fields, methods }: Defined): Refused[] {
     /^(concat|max|min|push|splice|unshift)$/.test(nameOf(node) ?? '') && !methods.has(nameOf(node));
 
   function refusalOf(node: AnyNode, parent: AnyNode): string | null {
-    if (isIndirectEntry(node, parent)) return INDIRECT_ENTRY;
     if (node.type === 'MemberExpression') return memberRefusal(node, parent);
     if (node.type === 'Identifier' && isVariable(node, parent))
       return declarerOf(node.name) || isGlobal(node.name) ? null : missingGlobal(node.name);
@@ -161,29 +109,17 @@ function refusedIn(program: AnyNode, { fields, methods }: Defined): Refused[] {
     return name === null ? null : nameRefusal(name, methods.has(name) || fields.has(name));
   }
 
-  function visit(node: AnyNode): void {
-    scopes.push(scopeOf(node));
-    for (const child of childrenOf(node).filter(isAllowed)) {
-      const what = refusalOf(child, node);
-      if (what !== null) refused.push({ node: child, what });
-      visit(child);
-    }
-    scopes.pop();
-  }
-  visit(program);
-  return refused;
+  return refused(refusalOf);
 }
 
 /** Returns a line for each problem, with those that keep a bundle from being loaded. */
 export function problemsOf(files: readonly Parsed[]): string[] {
   const defined: Defined = { fields: new Set(), methods: new Set() };
   for (const { program } of files) addDefinitions(defined, program);
-  return files.flatMap(file => problemLines(file, [...file.refused, ...refusedIn(file.program, defined)]));
+  return files.flatMap(file =>
+    problemLines(file, [...file.refused, ...refusedIn(file.program, defined), ...indirectEntriesIn(file.program)]),
+  );
 }
 
 /** For a bundle that can be loaded. An earlier release may have packed it without these checks. */
 export const problemsOfBundle = (bundle: string): string[] => problemsOf(readBundle(bundle).map(parseFile));
-
-/** Returns the first problem that hides a key function. */
-export const indirectEntryIn = (bundle: string): string | undefined =>
-  problemsOfBundle(bundle).find(problem => problem.endsWith(INDIRECT_ENTRY));
