@@ -68,10 +68,11 @@ export async function serve(settings: Settings, given: Context): Promise<void> {
     // Documents that were left may have come when nothing was to be concealed yet.
     parse: async document => unwrap(parseDocument(conceal === null ? document : (await conceal(document)).document)),
     async capture(accepted, signal, behaviour) {
-      const { rpc, urls } = await selectSynced(context);
+      const synced = await selectSynced(context);
+      const { rpc } = synced;
       if (onConflict === 'flag') await checkCanFlag(rpc);
       const ports = {
-        nodes: roundRobinClients({ urls, pin: context.pin }),
+        nodes: roundRobinClients(synced),
         chainInfo: await chainInfoFromNode(rpc),
         wallet,
         onConflict,

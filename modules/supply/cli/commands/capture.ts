@@ -71,10 +71,11 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
   // Report a missing file now, not when the others are recorded.
   for (const file of files) accessSync(file, constants.R_OK);
   const reading = { contexts: readLocalContexts(options.context) };
-  const { home, rpc, urls, output } = await selectSynced(context);
+  const synced = await selectSynced(context);
+  const { home, rpc, output } = synced;
   if (options.onConflict === 'flag') await checkCanFlag(rpc);
   const ports = {
-    nodes: roundRobinClients({ ...context, urls }),
+    nodes: roundRobinClients(synced),
     chainInfo: await chainInfoFromNode(rpc),
     wallet: await openSignatory({ home, output }, options.wallet, options),
     timeoutMs: options.timeout,

@@ -89,11 +89,12 @@ async function describe(file: string, options: DescribeOptions, context: Context
   const document = isDocument(bytes) ? unwrap(readDocument(bytes, { contexts })) : null;
   const elements = document === null ? parseMasterData(decodeText(bytes)) : (document.masterData ?? []);
   if (elements.length === 0) throw usageError(`${file} has no master data`, 'see --help of the command');
-  const { home, rpc, urls, output } = await selectSynced(context);
+  const synced = await selectSynced(context);
+  const { home, rpc, output } = synced;
   await checkRulesVersion(rpc, DESCRIPTIONS_KEPT, 'master data');
   let showDone: ((done: number) => void) | undefined;
   const ports = {
-    nodes: roundRobinClients({ ...context, urls }),
+    nodes: roundRobinClients(synced),
     chainInfo: await chainInfoFromNode(rpc),
     wallet: await openSignatory({ home, output }, options.wallet, options),
     timeoutMs: options.timeout,

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { getEventListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { roundRobinClients } from '../../../../cli/ledger/nodes.ts';
 import { readAccount } from '../../../../client/reading/account-stream.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { BATCH_CALLS_MAX, type CallOptions, rpcClient } from '../../../../client/rpc/rpc.ts';
@@ -422,6 +423,8 @@ describe('a stale node', () => {
     await read(startAt(9, genesisId));
     expect(await read(startAt(8, genesisId))).toMatchObject(notCurrent);
     expect(await read(startAt(8, genesisId), 'local')).toMatchObject({ ok: true });
+    const [spread] = roundRobinClients({ urls: [(await startAt(8, genesisId)).url], consistency: 'local' });
+    expect(await spread.call('token_get', token)).toMatchObject({ ok: true });
     expect(await read(startAt(8, otherId))).toMatchObject({ ok: true });
   });
 
