@@ -125,7 +125,7 @@ it('the key-value checker agrees with the brute-force one, for correct histories
         expect(checkKvHistory(altered).linearizable).toBe(expected);
       },
     ),
-    { numRuns: 1000, seed: 1 },
+    { numRuns: 1000 },
   );
   expect(Math.min(...verdicts.values())).toBeGreaterThan(100);
 });

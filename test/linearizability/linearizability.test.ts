@@ -151,7 +151,7 @@ describe.each([
       fc.property(drawn(40), operations => {
         expect(checkLinearizable(model, linearizableHistory(model, answer, operations)).linearizable).toBe(true);
       }),
-      { numRuns: 300, seed: 1 },
+      { numRuns: 300 },
     );
   });
 

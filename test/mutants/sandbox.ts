@@ -19,7 +19,7 @@ const COPIED = [
   'tsconfig.json',
   'vitest.config.ts',
 ];
-/** Time limit for one test run. A mutant that makes a test hang should fail it, not block the table. */
+/** Longer than the limit of a test, so it ends only a run that never yields. */
 const RUN_MS_MAX = 2 * TEST_TIMEOUT_MS;
 
 export interface Sandbox {
@@ -65,13 +65,13 @@ export async function runTests({ folder }: Sandbox, file: string, wanted: readon
   const only = ['-t', wanted.map(RegExp.escape).join('|')];
   const vitest = join(folder, 'node_modules/vitest/vitest.mjs');
   rmSync(output, { force: true });
-  await new Promise<void>(done => {
+  const cause = await new Promise(done => {
     const args = [vitest, 'run', file, ...only, '--root', folder, '--reporter=json', `--outputFile=${output}`];
     // Some mutants are caught only by tests that `npm test` skips.
     const env = { ...process.env, TEST_LONG: 'true' };
-    execFile(process.execPath, args, { cwd: folder, env, timeout: RUN_MS_MAX }, () => done());
+    execFile(process.execPath, args, { cwd: folder, env, timeout: RUN_MS_MAX }, done);
   });
-  if (!existsSync(output)) throw new Error(`${file} has not ended within ${RUN_MS_MAX} ms`);
+  if (!existsSync(output)) throw new Error(`${file} gave no verdict`, { cause });
   const { testResults } = JSON.parse(readFileSync(output, 'utf8')) as {
     testResults: { assertionResults: { title: string; fullName: string; status: string }[] }[];
   };

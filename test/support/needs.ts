@@ -13,3 +13,6 @@ export function needs(what: string, isThere: boolean): TestOptions {
   if (!isThere && process.env.TEST_SKIP_NOTHING) throw new Error(`this test needs ${what}, and must not be skipped`);
   return isThere ? {} : { skip: true, meta: { needs: what } };
 }
+
+export const LINUX = needs('Linux', process.platform === 'linux');
+export const AS_ROOT = needs('root', process.geteuid?.() === 0);

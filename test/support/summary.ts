@@ -11,7 +11,7 @@ const slowest = (files: readonly TestModule[]): string[] =>
     .map(({ name, seconds }) => `${seconds.toFixed(1).padStart(9)} s  ${name}`);
 
 function skippedLine(skipped: readonly TestCase[]): string {
-  const byNeed = Map.groupBy(skipped, test => test.meta().needs ?? 'another kind of machine');
+  const byNeed = Map.groupBy(skipped, test => test.meta().needs);
   return `Skipped: ${[...byNeed].map(([need, tests]) => `${tests.length} that need ${need}`).join('; ')}.`;
 }
 

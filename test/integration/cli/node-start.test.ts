@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { runningPid, stopNode } from '../../../cli/network/process.ts';
 import { LONG } from '../../support/long.ts';
+import { LINUX, needs } from '../../support/needs.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { PROGRAM, runCli } from '../../unit/cli/run.ts';
@@ -37,7 +38,7 @@ async function isUp(node: ChildProcess): Promise<void> {
   await waitUntil(() => notes.includes('answers at http'));
 }
 
-it.runIf(existsSync('/dev/full'))('keeps running and stops normally if its log cannot be written', async () => {
+it('keeps running and stops normally if its log cannot be written', LINUX, async () => {
   const node = run(started, openSync('/dev/full', 'w'));
   await isUp(node);
   node.kill('SIGTERM');
@@ -62,9 +63,9 @@ it('stops without being killed even if it was suspended', async () => {
 
 /** Not every machine permits this. */
 const ALONE = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'];
-const can = spawnSync(ALONE[0]!, [...ALONE.slice(1), 'true']).status === 0;
+const UNSHARE = needs('the right to unshare', spawnSync(ALONE[0]!, [...ALONE.slice(1), 'true']).status === 0);
 
-it.runIf(can)('can be stopped while it starts, even as the first process of a container', async () => {
+it('can be stopped while it starts, even as the first process of a container', UNSHARE, async () => {
   const container = run([...ALONE, ...started]);
   await waitUntil(() => existsSync(join(home, 'node.pid')));
   const inner = spawnSync('pgrep', ['--parent', String(container.pid)], { encoding: 'utf8' }).stdout.trim();
@@ -73,7 +74,7 @@ it.runIf(can)('can be stopped while it starts, even as the first process of a co
   expect(existsSync(join(home, 'node.pid'))).toBe(false);
 });
 
-it.runIf(can)('leaves the pid file to a node that uses the same home in another container', LONG, async () => {
+it('leaves the pid file to a node that uses the same home in another container', { ...UNSHARE, ...LONG }, async () => {
   const pidFile = join(home, 'node.pid');
   await isUp(run([...ALONE, ...started]));
   const registered = readFileSync(pidFile, 'utf8');
@@ -94,15 +95,12 @@ it('does not start beyond loopback without tokens', async () => {
   expect(await text(node.stderr!)).toMatch(/^error: RPC_OPEN: .*QUORATE_RPC_OPEN=true/);
 });
 
-it.runIf(process.platform === 'linux')(
-  'is not taken for the node of another home that had its process id',
-  async () => {
-    const node = run([process.execPath, PROGRAM, 'node', 'start'], 'ignore', { ...process.env, QUORATE_HOME: home });
-    await isUp(node);
-    writeFileSync(join(otherHome, 'node.pid'), `${node.pid}\n`);
-    expect([runningPid(home), runningPid(otherHome)]).toEqual([node.pid, null]);
-  },
-);
+it('is not taken for the node of another home that had its process id', LINUX, async () => {
+  const node = run([process.execPath, PROGRAM, 'node', 'start'], 'ignore', { ...process.env, QUORATE_HOME: home });
+  await isUp(node);
+  writeFileSync(join(otherHome, 'node.pid'), `${node.pid}\n`);
+  expect([runningPid(home), runningPid(otherHome)]).toEqual([node.pid, null]);
+});
 
 it('is found by ps, where there is no /proc, even if the path of its home has spaces', async () => {
   const spaced = join(otherHome, 'my net', 'node0');

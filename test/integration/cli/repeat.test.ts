@@ -19,6 +19,7 @@ import { onceKey, onceValue } from '../../../modules/kv/client/idempotency.ts';
 import { type SendOptions, sendOperations } from '../../../modules/kv/client/send.ts';
 import { put } from '../../../modules/kv/rules/put.ts';
 import { type LossyProxy, startLossyProxy } from '../../support/lossy-proxy.ts';
+import { LINUX } from '../../support/needs.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { type CommandResult, PROGRAM, runCli, spawnCli } from '../../unit/cli/run.ts';
@@ -180,7 +181,7 @@ describe('a command that is run again', () => {
     expect(other.stderr).toMatch(/^error: NAME_TAKEN: /);
   });
 
-  it.runIf(process.platform === 'linux')('does not pay again if its result could not be written', async () => {
+  it('does not pay again if its result could not be written', LINUX, async () => {
     const paid = await received(async () => {
       const full = openSync('/dev/full', 'w');
       const options = { env: { ...process.env, ...env } };

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { nodeHomes } from '../../../cli/network/directory.ts';
 import { runningPid } from '../../../cli/network/process.ts';
 import { outputTo } from '../../../cli/output/output.ts';
+import { LINUX } from '../../support/needs.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { openTerminal, runCli } from '../../unit/cli/run.ts';
@@ -71,7 +72,7 @@ describe('a progress bar', () => {
   });
 });
 
-describe.runIf(process.platform === 'linux')('on a terminal', () => {
+describe('on a terminal', LINUX, () => {
   it('asks twice for a new passphrase without echo, and creates no wallet if the two differ', async () => {
     const create = async (first: string, second: string) => {
       const terminal = openTerminal(['wallet', 'create', 'typed', '--home', root]);

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { stopNode } from '../../../cli/network/process.ts';
 import { networkUp } from '../../../cli/network/up.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
+import { LINUX } from '../../support/needs.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { openTerminal, runCli } from '../../unit/cli/run.ts';
 import { key } from '../../unit/ledger/fixtures.ts';
@@ -87,7 +88,7 @@ it('shows the text of a refused event on one line, alone or among other document
   }
 });
 
-it.runIf(process.platform === 'linux')('writes a raw value as it is, except to a terminal', async () => {
+it('writes a raw value as it is, except to a terminal', LINUX, async () => {
   (await run('kv', 'put', 'org0/note', 'a\x1b[2Jb', '--wallet', 'org0', '--json')).json();
   const get = ['kv', 'get', 'org0/note', '--raw'];
   expect((await run(...get)).stdout).toBe('a\x1b[2Jb');

@@ -7,6 +7,7 @@ import { faultLine, faultOf } from '../../../cli/fault.ts';
 import { parseDuration } from '../../../cli/input/parse.ts';
 import { createProgram } from '../../../cli/main.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
+import { LINUX } from '../../support/needs.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { PROGRAM, runCli, spawnCli } from '../../unit/cli/run.ts';
 
@@ -160,7 +161,7 @@ describe('a fault', () => {
     expect(JSON.parse(stdout)).toMatchObject({ error: { code: 'UNREACHABLE', data } });
   });
 
-  it.runIf(process.platform === 'linux')('in writing the output has an exit code of its own', async () => {
+  it('in writing the output has an exit code of its own', LINUX, async () => {
     const to = async (stream: string, command: string) => {
       const child = spawn('sh', ['-c', `"$0" "$1" ${command} ${stream}/dev/full`, process.execPath, PROGRAM]);
       const [stderr, [code]] = await Promise.all([text(child.stderr), once(child, 'close')]);

@@ -20,6 +20,6 @@ it('behaves like a sorted set, and leaves nothing behind', async () => {
       for (const item of model) set.delete(utf8(item));
       expect([...state.writes().values()].filter(Boolean)).toEqual([]);
     }),
-    { numRuns: 15, seed: 1 },
+    { numRuns: 15 },
   );
 });

@@ -10,6 +10,7 @@ import type { BlockId } from '../../../../ledger/types/ids.ts';
 import { UNDO_BLOCKS } from '../../../../node/storage/level/level.ts';
 import { createLogFile, type OpenLogFile } from '../../../../node/storage/log/file.ts';
 import { PENDING_BLOCKS_MAX } from '../../../../node/storage/log/pending-blocks.ts';
+import { AS_ROOT } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { finalize, GENESIS, makeBlock, makeChain } from '../../../unit/node/storage/chain.ts';
 import { interceptCompactions, open, stateOf, write } from '../../../unit/node/storage/fixtures.ts';
@@ -46,19 +47,16 @@ describe('the store', () => {
     await again.close();
   });
 
-  it.runIf(process.getuid?.() === 0)(
-    'refuses root if the directory, or its parent, belongs to another user',
-    async () => {
-      const directory = temporaryDirectory();
-      chownSync(directory, 65534, 65534);
-      for (const each of [directory, join(directory, 'data')])
-        await expect(open(each)).rejects.toMatchObject({
-          code: 'NOT_DATA_OWNER',
-          hint: expect.stringMatching(/runuser -u \w+ -- quorate/),
-        });
-      expect(readdirSync(directory)).toEqual([]);
-    },
-  );
+  it('refuses root if the directory, or its parent, belongs to another user', AS_ROOT, async () => {
+    const directory = temporaryDirectory();
+    chownSync(directory, 65534, 65534);
+    for (const each of [directory, join(directory, 'data')])
+      await expect(open(each)).rejects.toMatchObject({
+        code: 'NOT_DATA_OWNER',
+        hint: expect.stringMatching(/runuser -u \w+ -- quorate/),
+      });
+    expect(readdirSync(directory)).toEqual([]);
+  });
 
   it('returns the same block before and after it is written to the database', async () => {
     const store = await open(temporaryDirectory());

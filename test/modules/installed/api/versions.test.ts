@@ -1,5 +1,5 @@
 /** The work for a module does not grow with its versions. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { sha256Hex } from '#crypto';
@@ -14,11 +14,12 @@ import type { Hash } from '../../../../ledger/types/ids.ts';
 import { startInstallations } from '../../../../modules/installed/api/installations.ts';
 import { bundleFile } from '../../../../modules/installed/bundle/folder.ts';
 import type { ServicePorts } from '../../../../node/module.ts';
+import { LINUX } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 const home = temporaryDirectory();
 
-it.skipIf(!existsSync('/proc/thread-self/io'))('reads a bundle again only when its file has changed', () => {
+it('reads a bundle again only when its file has changed', LINUX, () => {
   const bytesRead = (): number => Number(/^rchar: (\d+)/.exec(readFileSync('/proc/thread-self/io', 'utf8'))![1]);
   const bundle = Buffer.alloc(100_000, 'a');
   const hash = sha256Hex(bundle);

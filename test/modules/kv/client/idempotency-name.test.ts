@@ -9,10 +9,7 @@ const formOf = (name: string): string => onceKey(payer, name).slice(`${payer}/on
 
 it('puts every name of ASCII characters without spaces into the key as it is', async () => {
   for (const name of ['a%20b', '100%', 'utf8:x', 'a+b']) expect(formOf(name)).toBe(name);
-  await fc.assert(
-    fc.property(fc.stringMatching(/^[!-~]{1,130}$/, { size: 'max' }), name => formOf(name) === name),
-    { seed: 1 },
-  );
+  await fc.assert(fc.property(fc.stringMatching(/^[!-~]{1,130}$/, { size: 'max' }), name => formOf(name) === name));
   expect(onceKey('job', 'x'.repeat(191))).toHaveLength(200);
 });
 

@@ -345,7 +345,7 @@ describe('keys under random operations', () => {
           }
         }
       }),
-      { numRuns: 300, seed: 1 },
+      { numRuns: 300 },
     );
     expect(outcomes.size).toBe(4);
     expect(Math.min(...outcomes.values())).toBeGreaterThan(20);

@@ -137,7 +137,7 @@ describe('any sequence of updates', () => {
           expect(read(version.tree)).toEqual(version.values);
         }
       }),
-      { numRuns: 150, seed: 1 },
+      { numRuns: 150 },
     );
     expect(splits).toBeGreaterThan(20);
     expect(collapses).toBeGreaterThan(20);

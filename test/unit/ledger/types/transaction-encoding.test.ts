@@ -153,7 +153,7 @@ describe.each(Object.entries(framings))('a transaction that is received %s', (_,
 /** Whether the frame has its own memory that nobody writes to again. */
 const isAlone = (frame: Uint8Array): boolean => !Buffer.isBuffer(frame) && frame.length === frame.buffer.byteLength;
 
-const [example] = (await fc.sample(transactions, { seed: 1, numRuns: 1 })) as [Transaction];
+const [example] = (await fc.sample(transactions, { numRuns: 1 })) as [Transaction];
 
 test.each(['in a frame', 'in a Buffer', 'as a whole Buffer'] as const)(
   'a decoded transaction does not change with its frame: %s',

@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { toHex } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { createKey, createValidatorKey, loadKey } from '../../../../node/home/keys.ts';
+import { AS_ROOT } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 const folder = temporaryDirectory();
@@ -95,7 +96,7 @@ describe('a node key', () => {
     },
   );
 
-  test.runIf(process.geteuid?.() === 0)('is accepted as a secret: a file of root that the group can only read', () => {
+  test('is accepted as a secret: a file of root that the group can only read', AS_ROOT, () => {
     vi.spyOn(process as Required<typeof process>, 'geteuid').mockReturnValue(1000);
     try {
       expect(loadKey(written(LINE, 0o440)).type).toBe('ed25519');

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { createWorkTimer } from '../../../../node/proposer/work-timer.ts';
+import { LINUX } from '../../../support/needs.ts';
 
 const timer = createWorkTimer({ reads: 0 });
 
@@ -14,7 +15,7 @@ it('leaves out the time in which the thread does not run', () => {
   expect(Math.min(timed(sleep), timed(sleep), timed(sleep))).toBeLessThan(100);
 });
 
-it.runIf(process.platform === 'linux')('counts work that is shorter than a tick of the kernel', () => {
+it('counts work that is shorter than a tick of the kernel', LINUX, () => {
   function spin(): void {
     for (const until = performance.now() + 1.2; performance.now() < until;);
   }

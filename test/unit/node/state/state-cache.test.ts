@@ -14,6 +14,7 @@ import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { openStateCache, type StateCache } from '../../../../node/state/state-cache.ts';
 import { loadTree } from '../../../../node/state/state-loading.ts';
 import { sized } from '../../../support/long.ts';
+import { LINUX } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { openUnnamedFile } from '../storage/fixtures.ts';
 
@@ -106,7 +107,7 @@ describe('a state larger than its cache', () => {
           reads += cache.reads;
         },
       ),
-      { numRuns: sized(8, 20), seed: 1 },
+      { numRuns: sized(8, 20) },
     );
     expect(pages).toBeGreaterThan(100);
     expect(reads).toBeGreaterThan(1_000);
@@ -247,7 +248,7 @@ describe('long values beyond the cache', () => {
     expect(entries.filter(([key, value]) => Buffer.compare(restored.get(key)!, value) !== 0)).toEqual([]);
   });
 
-  it.skipIf(process.platform !== 'linux')('are checked when they are read', async () => {
+  it('are checked when they are read', LINUX, async () => {
     const directory = temporaryDirectory();
     const faults: unknown[] = [];
     const cache = await openStateCache(directory, 1, error => faults.push(error));
@@ -263,7 +264,7 @@ describe('long values beyond the cache', () => {
   });
 });
 
-it.skipIf(process.platform !== 'linux')('a read error of the swap file is reported as fatal', async () => {
+it('a read error of the swap file is reported as fatal', LINUX, async () => {
   const directory = temporaryDirectory();
   const faults: unknown[] = [];
   const cache = await openStateCache(directory, 1, error => faults.push(error));

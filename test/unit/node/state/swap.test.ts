@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SwapPointer } from '../../../../ledger/state/pager.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { openSwap, type Swap } from '../../../../node/state/swap.ts';
+import { LINUX } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { openUnnamedFile } from '../storage/fixtures.ts';
 
@@ -67,7 +68,7 @@ describe('the swap', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it.skipIf(process.platform !== 'linux')('detects data that is not as it was written', async () => {
+  it('detects data that is not as it was written', LINUX, async () => {
     const { swap, directory } = await scene();
     const pointer = swap.write(utf8('something'));
     const file = openUnnamedFile(directory);

@@ -37,7 +37,7 @@ it('lists the newest state, however much of it is in the database', async () => 
     flushes: fc.constantFrom(true, false, false, false),
     query: fc.tuple(fc.constantFrom('', 'a', 'b', 'ca'), fc.option(key), fc.integer({ min: 1, max: 6 })),
   });
-  for (const { changes, flushes, query } of await fc.sample(step, { numRuns: 300, seed: 1 })) {
+  for (const { changes, flushes, query } of await fc.sample(step, { numRuns: 300 })) {
     await commit(changes);
     await Promise.all([flushes && store.flush(), expectList(...query)]);
   }

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { PIECE_BYTES, scheduleInput, UNBUFFERED } from '../../../../../node/rpc/http/scheduled-socket.ts';
 import { endOfTurn } from '../../../../../node/scheduling/scheduler.ts';
+import { LINUX } from '../../../../support/needs.ts';
 import { testScheduler } from '../../../../support/scheduler.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 
@@ -43,23 +44,20 @@ test('a turn of the event loop has one direct and one queued slice, however many
 });
 
 // Other systems only have one loopback address.
-test.skipIf(process.platform !== 'linux')(
-  'an address with many connections gets no more turns than another',
-  async () => {
-    const paths: unknown[] = [];
-    const { open } = await serve(({ url }) => {
-      paths.push(url);
-      useUpSlice();
-    });
-    const other = await open();
-    const many = [];
-    for (let i = 0; i < 10; i++) many.push(await open('127.0.0.2'));
-    for (const { client } of many) client.write(pieceFor('/many').repeat(4));
-    other.client.write(pieceFor('/other').repeat(4));
-    await waitUntil(() => paths.length === 44);
-    expect(paths.lastIndexOf('/other')).toBeLessThan(10);
-  },
-);
+test('an address with many connections gets no more turns than another', LINUX, async () => {
+  const paths: unknown[] = [];
+  const { open } = await serve(({ url }) => {
+    paths.push(url);
+    useUpSlice();
+  });
+  const other = await open();
+  const many = [];
+  for (let i = 0; i < 10; i++) many.push(await open('127.0.0.2'));
+  for (const { client } of many) client.write(pieceFor('/many').repeat(4));
+  other.client.write(pieceFor('/other').repeat(4));
+  await waitUntil(() => paths.length === 44);
+  expect(paths.lastIndexOf('/other')).toBeLessThan(10);
+});
 
 test('a body arrives whole and in order, although its reader pauses', async () => {
   const { url } = await serve((request, response) => {

@@ -19,6 +19,7 @@ import { callerOf } from '../../../../../node/scheduling/caller.ts';
 import { createSlices } from '../../../../../node/scheduling/scheduler.ts';
 import { collectGarbage } from '../../../../support/garbage-collection.ts';
 import { LONG } from '../../../../support/long.ts';
+import { LINUX } from '../../../../support/needs.ts';
 import { callSlices } from '../../../../support/scheduler.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 import { type Json, rpcServer } from '../../../../unit/node/rpc/harness.ts';
@@ -787,7 +788,7 @@ describe('connections', () => {
   );
 
   // Other systems only have one loopback address.
-  test.skipIf(process.platform !== 'linux')('of one address can be half of the maximum', async () => {
+  test('of one address can be half of the maximum', LINUX, async () => {
     const small = await rpcServer({ connectionsMax: 4, limitLoopback: true });
     const [first, second] = [await open(small.url), await open(small.url)];
     await closed(await open(small.url));

@@ -55,7 +55,7 @@ it('shows the keys of the ledger at each revision, however its pages and the swe
       fetchPage(Number.POSITIVE_INFINITY);
       expect(replica.head).toEqual(ledger.head());
     }),
-    { numRuns: 30, seed: 1 },
+    { numRuns: 30 },
   );
   expect(reloads).toBeGreaterThan(0);
 });

@@ -54,7 +54,7 @@ it('decodes or refuses whatever is made of valid requests', async () => {
           }
       },
     ),
-    { numRuns: 10_000, seed: 1 },
+    { numRuns: 10_000 },
   );
   expect(Math.min(counts.decoded, counts.refused)).toBeGreaterThan(1_000);
 });

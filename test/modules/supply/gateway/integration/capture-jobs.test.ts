@@ -1,15 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, openSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -23,6 +14,7 @@ import { lockFolder, openAcceptedDocuments } from '../../../../../modules/supply
 import { CaptureJobs, DocumentRefused, type JobPorts } from '../../../../../modules/supply/gateway/capture-jobs.ts';
 import type { CaptureJob } from '../../../../../modules/supply/gateway/job-records.ts';
 import { createGatewayLog } from '../../../../../modules/supply/gateway/log.ts';
+import { LINUX } from '../../../../support/needs.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 import { countFileCalls } from '../../../../unit/cli/file-calls.ts';
@@ -139,7 +131,7 @@ it('lets only one gateway at a time capture the documents of a wallet', async ()
   (await lockFolder(join(env.QUORATE_HOME, 'gateway', 'line')))();
 });
 
-it.runIf(existsSync('/dev/full'))('goes on accepting documents if its log cannot be written', async () => {
+it('goes on accepting documents if its log cannot be written', LINUX, async () => {
   const env = { ...process.env, QUORATE_HOME: join(root, 'unlogged'), QUORATE_PASSPHRASE: 'correct horse' };
   await runCli(['wallet', 'create', 'line'], { env });
   const unused = createServer().listen(0, '127.0.0.1');

@@ -13,6 +13,7 @@ import { isFused } from '../../../../../ledger/crypto/simd/field25519.ts';
 import { ENTRIES, Pippenger, SCALAR_STRIDE } from '../../../../../ledger/crypto/simd/pippenger.ts';
 import { concatBytes, toHex, utf8 } from '../../../../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../../../../ledger/types/ids.ts';
+import { needs } from '../../../../support/needs.ts';
 import { signWithTorsion, TORSION } from '../../../../support/torsion.ts';
 
 const { Point } = ed25519;
@@ -31,7 +32,7 @@ function spyOnSingles() {
   return singles;
 }
 
-describe.runIf(isFused())('with the WebAssembly', () => {
+describe('with the WebAssembly', needs('fused multiplication', isFused()), () => {
   const curve = createCurve();
 
   test('a point is decoded exactly if it is on the curve', async () => {

@@ -12,6 +12,7 @@ import {
   writeNumber,
 } from '../../../../../ledger/crypto/simd/field25519.ts';
 import { ENTRIES } from '../../../../../ledger/crypto/simd/pippenger.ts';
+import { needs } from '../../../../support/needs.ts';
 
 const INDEXES = Array.from({ length: LIMBS }, (_, i) => i);
 /** The most terms that two factors may have, multiplied. Doubling a point needs that many. */
@@ -44,7 +45,7 @@ test('no step of a multiplication needs more than the 53 bits of a floating-poin
   }
 });
 
-describe.runIf(isFused())('on this processor', () => {
+describe('on this processor', needs('fused multiplication', isFused()), () => {
   const { floats, run } = createCurve();
   const [left, right, result] = [0, 1, 2].map(i => ENTRIES + i * PAIR_BYTES) as [number, number, number];
   const valueAt = (address: number, lane = 0) =>

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../../ledger/types/bytes.ts';
 import { BUCKET, heightKey } from '../../../../../node/storage/level/database-keys.ts';
 import { BLOB_BYTES_MIN, openLevel, UNDO_BLOCKS } from '../../../../../node/storage/level/level.ts';
+import { LINUX } from '../../../../support/needs.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { finalize, GENESIS, makeBlock, makeChain } from '../chain.ts';
 import { open } from '../fixtures.ts';
@@ -86,7 +87,7 @@ describe('long values of blocks', () => {
     await level.close();
   });
 
-  it.skipIf(process.platform !== 'linux')('count as damaged if the disk cannot read them', async () => {
+  it('count as damaged if the disk cannot read them', LINUX, async () => {
     const directory = temporaryDirectory();
     const first = await open(directory);
     for (const final of finals) await first.commit(final);

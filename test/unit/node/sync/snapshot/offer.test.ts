@@ -21,6 +21,7 @@ import type { Store } from '../../../../../node/storage/store.ts';
 import { chunkEntries } from '../../../../../node/sync/messages.ts';
 import { createSnapshotOffer, SNAPSHOT_IDLE_MS, SNAPSHOT_RETRY_MS } from '../../../../../node/sync/snapshot/offer.ts';
 import { collectGarbage } from '../../../../support/garbage-collection.ts';
+import { LINUX } from '../../../../support/needs.ts';
 import { testScheduler } from '../../../../support/scheduler.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
@@ -38,8 +39,6 @@ const openFiles = (directory: string): string[] =>
       return [];
     }
   });
-
-const LINUX = process.platform === 'linux';
 
 /** `state` replaces that of the chain. */
 function setup(state?: ChunkEntries, stateTree = state && treeFrom(state)) {
@@ -129,7 +128,7 @@ it('sends as many whole chunks as fit into a response, each in one message even 
   await offer.close();
 });
 
-it.skipIf(!LINUX)('releases the disk space when a snapshot could not be written', async () => {
+it('releases the disk space when a snapshot could not be written', LINUX, async () => {
   const { directory, disk, offer, failures, advance } = setup();
   disk.isBroken = true;
   expect(offer.manifest()).toBeNull();
@@ -143,7 +142,7 @@ it.skipIf(!LINUX)('releases the disk space when a snapshot could not be written'
   expect(openFiles(directory)).toEqual([]);
 });
 
-it.skipIf(!LINUX)('creates no snapshot when the disk is nearly full, and does not retry at every request', async () => {
+it('creates no snapshot when the disk is nearly full, and does not retry at every request', LINUX, async () => {
   const { directory, disk, offer, failures, advance } = setup();
   disk.isFull = true;
   expect(offer.manifest()).toBeNull();
@@ -186,7 +185,7 @@ it('holds no reference to the state tree while it proves and writes, so that rep
   await offer.close();
 });
 
-it.skipIf(!LINUX)('frees the disk space of a snapshot that is not read any more', async () => {
+it('frees the disk space of a snapshot that is not read any more', LINUX, async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   onTestFinished(() => void vi.useRealTimers());
   const { directory, offer, advance } = setup();
