@@ -41,7 +41,9 @@ export function coldStart(world: World): void {
   start(world, wrong);
   while (others.length > 0) {
     run(world, draw(gapMsMax));
-    start(world, others.splice(draw(others.length), 1)[0]!);
+    const next = others.splice(draw(others.length), 1)[0]!;
+    // A restart after an earlier fault may have come first.
+    if (next.runtime === null) start(world, next);
     for (const replica of replicas) submit(world, replica, FIRST_TRANSFER + others.length);
   }
   run(world, busyMs + SETTLE_MS);
