@@ -7,6 +7,7 @@ import { TEST_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './test/support/timeouts.ts';
 
 export const LONG_FILES = 'test/**/*.long.test.ts';
 export const SETUP = ['environment', 'equality', 'derived-keys', 'seed'].map(name => `test/support/${name}.ts`);
+export const CLEAN_UP = 'test/support/clean-up.ts';
 const UNIT_SETUP = [...SETUP, 'test/support/no-processes.ts'];
 
 const UNIT = 'test/{unit,modules,gateways}/**/*.test.ts';
@@ -58,6 +59,7 @@ export default defineConfig({
     ],
     // Many tests start several processes, so each worker gets two cores. But many wait, so fewer leave cores idle.
     maxWorkers: Math.max(3, Math.floor(availableParallelism() / 2)),
+    globalSetup: CLEAN_UP,
     sequence: { sequencer: NetworksFirst },
     reporters: ['default', summary],
   },

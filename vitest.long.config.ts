@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { summary } from './test/support/summary.ts';
 import { TEST_TIMEOUT_MS, TIMEOUT_SCALE, WAIT_TIMEOUT_MS } from './test/support/timeouts.ts';
-import { LONG_FILES, NATIVE_IMPORTS, REPLACING, SETUP } from './vitest.config.ts';
+import { CLEAN_UP, LONG_FILES, NATIVE_IMPORTS, REPLACING, SETUP } from './vitest.config.ts';
 
 /** Long tests take this many times as long as the others. */
 const SCALE = 12;
@@ -31,7 +31,7 @@ export default defineConfig({
       { test: { ...project('long', [LONG_FILES, ...native]), experimental: NATIVE_IMPORTS } },
       { test: project('long with Vite', vite) },
     ],
-    globalSetup: 'test/support/install.ts',
+    globalSetup: [CLEAN_UP, 'test/support/install.ts'],
     fileParallelism: false,
     reporters: ['default', summary],
   },

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { publicKeyOf } from '#crypto';
-import { killNode, logPath, runningPid, stopNode } from '../../cli/network/process.ts';
+import { logPath, runningPid, stopNode } from '../../cli/network/process.ts';
 import type { ChainStatus } from '../../client/api.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
@@ -61,8 +61,6 @@ export async function createCluster(chainId: string): Promise<Cluster> {
   const created = await createFundedNetwork(join(parent, 'net'), { chainId, ...size, ...PLAN });
   const { genesis, genesisId, senders } = created;
   const homes = created.nodes.map(each => each.home);
-  const killAll = () => homes.forEach(killNode);
-  process.on('exit', killAll);
   const places = created.nodes.map(({ name, home, ports }) => ({
     name,
     home,
@@ -89,7 +87,6 @@ export async function createCluster(chainId: string): Promise<Cluster> {
     adversary: { ...last, validator: publicKeyOf(last.validatorKey), listen: `127.0.0.1:${peerPort}` },
     async close() {
       await Promise.all(homes.map(stopNode));
-      process.off('exit', killAll);
       rmSync(parent, { recursive: true, force: true });
     },
   };

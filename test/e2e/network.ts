@@ -107,15 +107,10 @@ function testNode({ name, home, rpcUrl }: { name: string; home: string; rpcUrl: 
  * When the test ends, kills all nodes and deletes their files. If the test failed, prints the end of each log first.
  */
 function cleanUpAfter({ onTestFinished, task }: TestContext, directory: string): void {
-  const killAll = () => {
-    for (const { home } of homesOf(directory)) killNode(home);
-  };
-  process.once('exit', killAll);
   onTestFinished(async () => {
     if (task.result?.state === 'fail') for (const { name, home } of homesOf(directory)) showLog(name, home);
-    killAll();
+    for (const { home } of homesOf(directory)) killNode(home);
     await Promise.all(homesOf(directory).map(({ home }) => exited(home)));
-    process.removeListener('exit', killAll);
   });
 }
 

@@ -18,7 +18,7 @@ export const sh = (script: string, cwd: string, env: Readonly<Record<string, str
 
 /** Runs `script` in a directory of that name, unless it has succeeded there before. Returns the directory. */
 export async function installed(name: string, script: string): Promise<string> {
-  const directory = join(tmpdir(), 'quorate-outside-clients', name);
+  const directory = join(process.env.TEST_LASTING_DIRECTORY ?? tmpdir(), 'quorate-outside-clients', name);
   if (existsSync(join(directory, 'installed'))) return directory;
   mkdirSync(directory, { recursive: true });
   await sh(script, directory);
