@@ -1,7 +1,7 @@
 /** Hints, help texts, comments and alerts name pages of the manual, and sections of them. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -28,10 +28,21 @@ const anchorOf = (title: string): string =>
     .replace(/[^a-z0-9 _-]/g, '')
     .replaceAll(' ', '-');
 
-function exists(page: string, sections: readonly string[]): boolean {
+const headingsOf = (page: string): string[] =>
+  [...read(page).matchAll(/^#+ (.+)$/gm)].map(([, title]) => anchorOf(title!));
+
+/** The sections of other pages that a page links to by their titles, as the index of a topic does. */
+const indexedBy = (page: string): string[] =>
+  [...read(page).matchAll(/\[([^\]]+)\]\(([\w./-]+\.md)[#)]/g)]
+    .filter(([, title, target]) => headingsOf(join(dirname(page), target!)).includes(anchorOf(title!)))
+    .map(([, title]) => anchorOf(title!));
+
+/** A reader can follow an index to a title, but an anchor has to be on the page itself. */
+function exists(page: string, anchor: string | undefined, titles: readonly string[]): boolean {
   if (!existsSync(join(ROOT, page))) return false;
-  const anchors = [...read(page).matchAll(/^#+ (.+)$/gm)].map(([, title]) => anchorOf(title!));
-  return sections.every(section => anchors.includes(anchorOf(section)));
+  const headings = headingsOf(page);
+  if (anchor !== undefined && !headings.includes(anchor)) return false;
+  return titles.map(anchorOf).every(title => headings.includes(title) || indexedBy(page).includes(title));
 }
 
 test('every page and section that a source or a file of docker/ names exists', () => {
@@ -40,7 +51,8 @@ test('every page and section that a source or a file of docker/ names exists', (
       text: `${path}: ${text}`,
       found: exists(
         page!,
-        [before, anchor, after].filter(section => section !== undefined),
+        anchor,
+        [before, after].filter(title => title !== undefined),
       ),
     })),
   );

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { runCommand, startUserNetwork } from './command-line.ts';
 import { checkTypes, examplesOf, runNode } from './documented-code.ts';
 
-it('the examples in docs/applications.md compile, and print what the page describes', async () => {
+it('the examples for applications compile, and print what their pages describe', async () => {
   const network = await startUserNetwork(1);
   onTestFinished(() => network.close());
   const { scratch, directory, passphraseFile, urls, addresses, genesis } = network;
@@ -27,17 +27,23 @@ it('the examples in docs/applications.md compile, and print what the page descri
   const pasted = spawnSync(process.execPath, ['pay.mjs'], { cwd: scratch, env: {}, encoding: 'utf8' });
   expect(pasted.stderr).toMatch(/^Error: set PASSPHRASE /m);
 
-  const file = join(scratch, 'application.mts');
-  writeFileSync(file, examplesOf('docs/applications.md').join('\n'));
-  checkTypes(scratch, [file]);
-  const output = runNode(scratch, [file], {
+  // Each program has only the examples that its last page says it continues.
+  const programs = [['following'], ['proofs'], ['browser', 'hardware']].map(names => {
+    const pages = ['docs/applications.md', ...names.map(name => `docs/applications/${name}.md`)];
+    const file = join(scratch, `${names[0]}.mts`);
+    writeFileSync(file, pages.flatMap(examplesOf).join('\n'));
+    return file;
+  });
+  checkTypes(scratch, programs);
+  const environment = {
     NODES: urls.join(','),
     WALLET: join(directory, 'wallets', 'shop.json'),
     REGISTRAR: join(directory, 'wallets', 'registrar.json'),
     PASSPHRASE: readFileSync(passphraseFile, 'utf8').trim(),
     PAYEE: addresses.treasury!,
     GENESIS: genesis,
-  });
+  };
+  const output = programs.map(file => runNode(scratch, [file], environment)).join('');
   expect(output).toMatch(/^paid once: true$/m);
   expect(output).toMatch(new RegExp(`QRT ${addresses.treasury} 10000 for order-7$`, 'm'));
   expect(output).toMatch(/^QRT 87\.50$/m);

@@ -39,11 +39,11 @@ export function checkTypes(directory: string, files: readonly string[]): void {
   runNode(directory, [join(ROOT, 'node_modules/typescript/bin/tsc'), '--project', directory]);
 }
 
-/** Compiles and runs the examples of a module's README, which continue the first one of docs/applications.md. */
-export function runModuleExamples(module: string, network: UserNetwork): string {
+/** Compiles and runs the examples of a module's page, which continue the first one of docs/applications.md. */
+export function runModuleExamples(module: string, network: UserNetwork, page = 'README.md'): string {
   const { scratch, directory, passphraseFile, urls, addresses, genesis } = network;
   const file = join(scratch, `${module}.mts`);
-  writeFileSync(file, [examplesOf('docs/applications.md')[0], ...examplesOf(`modules/${module}/README.md`)].join('\n'));
+  writeFileSync(file, [examplesOf('docs/applications.md')[0], ...examplesOf(`modules/${module}/${page}`)].join('\n'));
   checkTypes(scratch, [file]);
   return runNode(scratch, [file], {
     NODES: urls.join(','),

@@ -1,4 +1,4 @@
-/** Runs the commands of docs/operations.md that found a network and add a member, for five organisations. */
+/** Runs the commands of docs/operations/ that found a network and add a member, for five organisations. */
 import { spawn } from 'node:child_process';
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,11 +11,13 @@ import { eventually } from '../support/wait-until.ts';
 import { type CommandResult, PROGRAM, runCli } from '../unit/cli/run.ts';
 import { callNode, finalHeight, isHealthy, isVoting, start, type TestNode, waitForSameHead } from './network.ts';
 
-const PAGE = readFileSync(join(import.meta.dirname, '../../docs/operations.md'), 'utf8');
+const PAGES = ['founding.md', 'joining.md']
+  .map(page => readFileSync(join(import.meta.dirname, '../../docs/operations', page), 'utf8'))
+  .join('\n');
 
 /** Returns the commands of each `sh` block of a section. */
 function blocksOf(title: string): string[][] {
-  const section = PAGE.split(/^#+ /m).find(text => text.startsWith(`${title}\n`))!;
+  const section = PAGES.split(/^#+ /m).find(text => text.startsWith(`${title}\n`))!;
   return [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) =>
     block!
       .replaceAll('\\\n', '')
@@ -111,7 +113,7 @@ async function startSigner({ home }: Organisation): Promise<void> {
   appendFileSync(join(home, 'config.toml'), notes.slice(notes.indexOf('[validator]')));
 }
 
-it('four organisations found a network as docs/operations.md says, and a fifth joins and votes', async () => {
+it('four organisations found a network as the manual says, and a fifth joins and votes', async () => {
   const root = temporaryDirectory();
   const ports = await choosePorts(0, 5);
   const all = ['north', 'east', 'south', 'west', 'harbour'].map((name, i) => new Organisation(root, name, ports[i]!));

@@ -1,4 +1,4 @@
-/** Runs the Java programs in docs/java/ as docs/applications.md describes. */
+/** Runs the Java programs in docs/java/ as docs/applications/java.md describes. */
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

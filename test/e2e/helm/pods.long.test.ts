@@ -1,4 +1,4 @@
-/** Follows the README of the Helm chart on a real control plane, and runs the pods as local processes. */
+/** Follows the manual of the Helm chart on a real control plane, and runs the pods as local processes. */
 import { once } from 'node:events';
 import { appendFileSync, copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
@@ -30,7 +30,7 @@ afterAll(() => cluster?.stop());
 const UPGRADE = 'helm upgrade quorate docker/chart --values north.yaml';
 const STOPPED = 'The node is stopped';
 
-/** An operator who follows the README, in a namespace of its own. */
+/** An operator who follows the manual, in a namespace of its own. */
 class Operator {
   readonly terminal: Terminal;
   readonly kubelet: Kubelet;
@@ -129,7 +129,7 @@ function newOperator(namespace: string): Operator {
   return operator;
 }
 
-// These tests follow each other, as the sections of the README do.
+// These tests follow each other, as the sections of the manual do.
 let north: Operator;
 const northDirectory = temporaryDirectory();
 beforeAll(() => {

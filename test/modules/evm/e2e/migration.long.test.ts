@@ -11,7 +11,9 @@ import { PROGRAM } from '../../../unit/cli/run.ts';
 import { type Artifact, artifactOf } from '../contracts.ts';
 import { startGeth } from '../machine/geth.ts';
 
-const MANUAL = readFileSync(join(import.meta.dirname, '../../../../docs/migrating.md'), 'utf8');
+const MANUAL = ['migrating.md', 'migrating/import.md']
+  .map(page => readFileSync(join(import.meta.dirname, '../../../../docs', page), 'utf8'))
+  .join('\n');
 const STEPS = ['holders', 'dump', 'replay', 'create', 'query', 'import', 'erc20'] as const;
 const BLOCKS = [...MANUAL.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, code]) => code!);
 const SAFE = '@safe-global/safe-contracts';

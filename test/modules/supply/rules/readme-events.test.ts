@@ -1,18 +1,18 @@
-/** Records the events of the module's README in order, each with the member that its heading names. */
+/** Records the events of the module's manual in order, each with the member that its heading names. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { createSupplyLedger, stock } from './harness.ts';
 
-const README = readFileSync(join(import.meta.dirname, '../../../../modules/supply/README.md'), 'utf8');
+const MODULE = join(import.meta.dirname, '../../../../modules/supply');
 
 /** Returns the ledger, and for each file the outcomes of its events with their alerts. */
-function recordSection(title: string, prefixes: Readonly<Record<string, readonly string[]>>) {
-  const section = README.split('\n## ').find(text => text.startsWith(`${title}\n`))!;
+function recordPage(page: string, prefixes: Readonly<Record<string, readonly string[]>>) {
+  const text = readFileSync(join(MODULE, page), 'utf8');
   const ledger = createSupplyLedger(prefixes);
   const recorded: Record<string, string[]> = {};
-  for (const [, member, file, json] of section.matchAll(/^### [^\n]*\((\w+)\)\n.*?^```json (\S+)\n(.*?)^```$/gms)) {
+  for (const [, member, file, json] of text.matchAll(/^#+ [^\n]*\((\w+)\)\n.*?^```json (\S+)\n(.*?)^```$/gms)) {
     const document = JSON.parse(json!);
     const events: readonly object[] = document.epcisBody?.eventList ?? [document];
     recorded[file!] = events.map(event => {
@@ -25,7 +25,7 @@ function recordSection(title: string, prefixes: Readonly<Record<string, readonly
 }
 
 test('the events of the dairy and the shop can be recorded in their order', () => {
-  const { ledger, recorded } = recordSection('Record goods', { dairy: ['9521010'], shop: ['9521030'] });
+  const { ledger, recorded } = recordPage('README.md', { dairy: ['9521010'], shop: ['9521030'] });
   expect(recorded).toEqual({
     'make-cheese.json': ['OK', 'OK'],
     'ship.json': ['OK', 'OK'],
@@ -41,7 +41,7 @@ test('the events of the dairy and the shop can be recorded in their order', () =
 });
 
 test('the events of the grower and the processor can be recorded in their order', () => {
-  const { ledger, recorded } = recordSection('Food traceability', { grower: ['9521010'], processor: ['9521030'] });
+  const { ledger, recorded } = recordPage('guide/food.md', { grower: ['9521010'], processor: ['9521030'] });
   expect(recorded).toEqual({
     'harvest.json': ['OK', 'OK', 'OK'],
     'ship-lettuce.json': ['OK', 'OK'],
