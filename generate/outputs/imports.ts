@@ -6,7 +6,7 @@ const fromRoot = (path: string): URL => new URL(`../../${path}`, import.meta.url
 
 export async function files(): Promise<GeneratedFiles> {
   const { exports }: { exports: Record<string, string> } = JSON.parse(readFileSync(fromRoot('package.json'), 'utf8'));
-  const entries = Object.entries(exports).filter(([path]) => /^\.(\/\w+)?$/.test(path));
+  const entries = Object.entries(exports).filter(([, compiled]) => compiled.endsWith('.js'));
   const rows = entries.map(async ([path, compiled]) => {
     const names = Object.keys(await import(fromRoot(compiled.replace(/^\.\/lib\/(.*)\.js$/, '$1.ts')).href));
     return [code(`quorate${path.slice(1)}`), names.sort().map(code).join(', ')];
