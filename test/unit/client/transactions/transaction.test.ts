@@ -198,7 +198,7 @@ describe('a signed message', () => {
   });
 });
 
-it('once() returns the operation that docs/applications/java.md describes', () => {
+it('once() returns the operation that modules/kv/SPEC.md describes', () => {
   const { kind, payload } = draft.operations[0]!;
   const alone = Uint8Array.of(1, kind.length, ...utf8(kind), payload.length, ...payload);
   expect(once('org0', 'invoice-4711', draft.operations)).toEqual(
