@@ -3,12 +3,12 @@
  * begins with a {@link ModuleCli}. Every command loads this file, so what only servers need is in module-server.ts.
  */
 
-export { isLoopback } from '../node/home/config.ts';
 export { stateFileOf } from '../node/home/imported-state.ts';
-export { openKey } from '../node/home/keys.ts';
 export { checkDirectoryOwner } from '../node/home/owner.ts';
 export { installFile, replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
 export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
+export { isLoopback } from '../server/endpoint.ts';
+export { openKey } from '../server/key-file.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
 export { type Context, contextOf, redactedUrls, rpcOptionText } from './context.ts';
 export type { Examination, ExaminedHome } from './doctor/examination.ts';

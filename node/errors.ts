@@ -4,13 +4,11 @@
  * and its word in `data.code`.
  */
 
+import { formatTimestamp } from '../client/text/timestamp.ts';
 import { concernsValidity } from '../ledger/admission.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { err, type Fault, FaultError, type Result } from '../ledger/types/errors.ts';
 import type { Height } from '../ledger/types/ids.ts';
-import type { FinalReceipt } from '../ledger/types/receipt.ts';
-import { isDatabaseFault } from './home/disk-faults.ts';
-import { formatTimestamp, presentFinalReceipt } from './json.ts';
 
 interface ErrorRow {
   /** JSON-RPC error number: one of the specification, −32001 … −32012 for this API, or one of Ethereum's. */
@@ -302,6 +300,10 @@ export function fault(code: ErrorCode, message: string, more: Details = {}): Fau
   return { code, message, hint: ERRORS[code].hint, ...more };
 }
 
+/** Whether the database is damaged, or an access to it has failed. */
+export const isDatabaseFault = (error: unknown): error is FaultError =>
+  error instanceof FaultError && ['STORE_DAMAGED', 'STORE_FAILED', 'DISK_FULL'].includes(error.code);
+
 /**
  * What a client learns of an exception. The details of this node's own faults name its files, and a code that is not in
  * {@link ERRORS} would pass for a refusal by the ledger.
@@ -310,12 +312,6 @@ export function publicFault(error: unknown): Fault {
   if (isDatabaseFault(error)) return fault(error.code as ErrorCode, 'this node cannot use a part of its database');
   return error instanceof FaultError && rows.has(error.code) ? error : fault('INTERNAL_ERROR', 'Internal error');
 }
-
-/** The error for a transaction that is already recorded, with its receipt. */
-export const duplicateFault = (final: FinalReceipt): Fault =>
-  fault('DUPLICATE', 'the transaction is already recorded', {
-    data: { id: final.receipt.transaction, receipt: presentFinalReceipt(final) },
-  });
 
 /** The error of a call whose caller has disconnected, or that is cancelled because the server closes. */
 export const cancelled = (): Fault => fault('BUSY', 'the call was cancelled');
@@ -391,4 +387,12 @@ export function errorObject(reason: NumberedFault): ErrorObject {
   if (row?.dataOf) return { code: number, message, data: row.dataOf(reason) as never };
   const retry = number === BUSY ? { retryAfterMs: RETRY_MS_DEFAULT } : {};
   return { code: number, message, data: { ...retry, ...data, code, hint: hint === '' ? hintOf(code) : hint } };
+}
+
+/** The response of JSON-RPC to the call with this id. */
+export function errorText(id: string | number | null, reason: Fault): string {
+  const { code, message, data } = errorObject(reason);
+  // If an error has `data`, clients such as web3j show nothing else of it.
+  const error = { code, message, data: typeof data === 'object' ? { message, ...data } : data };
+  return JSON.stringify({ jsonrpc: '2.0', error, id });
 }

@@ -1,7 +1,9 @@
 /** How bytes, times and receipts are written in the JSON that clients get, and how much of it fits on a page. */
 import { outcomeOf } from '../client/transactions/outcome.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
+import type { Fault } from '../ledger/types/errors.ts';
 import type { FinalReceipt } from '../ledger/types/receipt.ts';
+import { fault } from './errors.ts';
 
 export function toBase64(bytes: Bytes): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
@@ -15,6 +17,12 @@ export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt) =>
   height,
   index,
 });
+
+/** The error for a transaction that is already recorded, with its receipt. */
+export const duplicateFault = (final: FinalReceipt): Fault =>
+  fault('DUPLICATE', 'the transaction is already recorded', {
+    data: { id: final.receipt.transaction, receipt: presentFinalReceipt(final) },
+  });
 
 /**
  * Approximate length of a page in JSON. Without this bound, anybody could put so much into another account's list that

@@ -14,7 +14,8 @@ import { dataGoneFault, foreignOwnedFiles, hasData, votesFault } from '../../nod
 import { type Config, loadConfig } from '../../node/home/config.ts';
 import { genesisTimeFault, type Home, lastFault, loadGenesis, loadHome, loadKeys } from '../../node/home/home.ts';
 import { readStateFile, STATE_FILE } from '../../node/home/imported-state.ts';
-import { loadKeyFile, validatorKeyPath } from '../../node/home/keys.ts';
+import { validatorKeyPath } from '../../node/home/keys.ts';
+import { loadKeyFile } from '../../server/key-file.ts';
 import { faultOf } from '../fault.ts';
 import { runningPid } from '../network/process.ts';
 import { COMMAND, quoted } from '../output/shell.ts';

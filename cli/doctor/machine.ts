@@ -4,13 +4,13 @@ import {
   type Disk,
   measureDisk,
   openFilesFault,
-  openFilesLimit,
   openFilesNeeded,
   sodiumFault,
   tlsFault,
 } from '../../node/composition/preflight.ts';
 import type { Config } from '../../node/home/config.ts';
 import { freeSpaceText, memoryFault, memoryText, spaceFault } from '../../node/home/resources.ts';
+import { openFilesLimit } from '../../server/open-files.ts';
 import { type Finding, fine, runCheck, unknown, warning } from './finding.ts';
 
 /**

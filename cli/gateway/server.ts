@@ -3,9 +3,9 @@ import { METHODS, type ServerOptions } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { openFilesLimit } from '../../node/composition/preflight.ts';
-import { endpointText } from '../../node/home/config.ts';
 import { createPlainServer, type Scheduler } from '../../node/rpc/http/plain-server.ts';
+import { endpointText } from '../../server/endpoint.ts';
+import { openFilesLimit } from '../../server/open-files.ts';
 import type { Access } from './access.ts';
 
 /** Each can hold an answer that its client does not read. */

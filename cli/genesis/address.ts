@@ -1,7 +1,7 @@
 /** The address of a node on its card. */
 import { isIPv4, isIPv6 } from 'node:net';
-import { type Endpoint, isLoopback, parseEndpoint } from '../../node/home/config.ts';
 import { addressKey, peerIdText, tcpAddress, tcpEndpoint, withoutKey } from '../../node/network/multiaddr.ts';
+import { type Endpoint, isLoopback, parseEndpoint } from '../../server/endpoint.ts';
 import { usageError } from '../fault.ts';
 import type { CardContent } from './card.ts';
 

@@ -7,7 +7,7 @@ import { isFixed } from '../../ledger/system/validators/parameter-change.ts';
 import { PARAMETER_RANGES } from '../../ledger/system/validators/parameter-ranges.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
-import { endpointText } from '../../node/home/config.ts';
+import { endpointText } from '../../server/endpoint.ts';
 import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
 import {

@@ -1,7 +1,8 @@
 /** Works out what a home's `[network]` settings lack, so that its node reaches the others and they reach it. */
 import { unwrap } from '../../ledger/types/errors.ts';
-import { type Config, type Endpoint, endpointText, parseConfig } from '../../node/home/config.ts';
+import { type Config, parseConfig } from '../../node/home/config.ts';
 import { withoutKey } from '../../node/network/multiaddr.ts';
+import { type Endpoint, endpointText } from '../../server/endpoint.ts';
 import { endpointOf, isLocal } from './address.ts';
 import type { CardContent } from './card.ts';
 

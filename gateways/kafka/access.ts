@@ -4,9 +4,9 @@ import { usageError } from '../../cli/fault.ts';
 import type { Watching } from '../../client/follow-changes.ts';
 import { isLoopbackName } from '../../client/rpc/node-url.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { type Endpoint, endpointText, parseEndpoint } from '../../node/home/config.ts';
 import { readNamedFile } from '../../node/rpc/auth/files.ts';
 import { watchTlsFiles } from '../../node/rpc/auth/tls.ts';
+import { type Endpoint, endpointText, parseEndpoint } from '../../server/endpoint.ts';
 
 export interface AccessOptions {
   readonly brokers: string;

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import type { Fault } from '../../ledger/types/errors.ts';
+import { openFilesLimit } from '../../server/open-files.ts';
 import { removeCopies } from '../backup/leftovers.ts';
 import { serviceDirectory } from '../home/directory.ts';
 import { listenFault } from '../home/listen-fault.ts';
@@ -18,7 +19,7 @@ import { startService } from '../rpc/services.ts';
 import type { Consensus } from './consensus.ts';
 import type { Context } from './context.ts';
 import type { Ledger } from './ledger.ts';
-import { clientsAllowed, openFilesLimit } from './preflight.ts';
+import { clientsAllowed } from './preflight.ts';
 
 export function startServices(context: Context, { state }: Ledger, { reader: chain, agreement }: Consensus): void {
   const { home, scheduler, requestFaults, services, onStop } = context;

@@ -18,7 +18,7 @@ import type { Incoming, Publisher } from '../agreement/incoming.ts';
 import { createOutages, type Outages } from '../agreement/outages.ts';
 import type { AgreementPorts } from '../agreement/ports.ts';
 import { otherValidators, registeredValidators } from '../agreement/registered-validators.ts';
-import { isDatabaseFault } from '../home/disk-faults.ts';
+import { isDatabaseFault } from '../errors.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
 import { type ClockSync, clockPeersOf, startClockSync } from '../membership/clock-sync.ts';
 import { createMembership, type Membership } from '../membership/membership.ts';

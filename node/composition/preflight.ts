@@ -4,7 +4,7 @@
  */
 
 import { once } from 'node:events';
-import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
@@ -12,13 +12,14 @@ import { engines } from '../../consensus/registry.ts';
 import { loadSodium } from '../../ledger/crypto/sodium.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../ledger/types/ids.ts';
+import type { Endpoint } from '../../server/endpoint.ts';
 import { diskFault } from '../home/disk-faults.ts';
 import type { Home } from '../home/home.ts';
 import { readKeyHistory, votedFileIn } from '../home/key-use.ts';
 import { listenFault } from '../home/listen-fault.ts';
 import { userName } from '../home/owner.ts';
 import { type DiskSpace, diskSpace } from '../home/resources.ts';
-import type { Config, Endpoint } from '../home/settings.ts';
+import type { Config } from '../home/settings.ts';
 import { CONNECTIONS_MAX, CONNECTIONS_PENDING_MAX } from '../limits.ts';
 import { createLogFile } from '../storage/log/file.ts';
 import { hasLog } from '../storage/log/write-ahead-log.ts';
@@ -134,16 +135,6 @@ export function clientsAllowed(config: Config, filesAllowed: number | null): num
   const { connectionsMax } = config.rpc;
   const lacking = filesAllowed === null ? 0 : openFilesNeeded(config) - filesAllowed;
   return Math.min(connectionsMax, Math.max(CLIENTS_MIN, connectionsMax - lacking));
-}
-
-/** Returns how many files the process `pid` may have open; null where the system does not say. */
-export function openFilesLimit(pid: number): number | null {
-  try {
-    const [, limit] = /^Max open files +(\d+|unlimited) /m.exec(readFileSync(`/proc/${pid}/limits`, 'utf8')) ?? [];
-    return limit === undefined ? null : limit === 'unlimited' ? Number.POSITIVE_INFINITY : Number(limit);
-  } catch {
-    return null;
-  }
 }
 
 /** Returns a fault if the open file limit is too low for these settings. */

@@ -15,16 +15,7 @@ import { type Config, type ConfigValues, environmentName, type Setting, sections
  */
 const VERIFY_WORKERS_MAX = 4;
 
-export {
-  type Config,
-  type ConfigValues,
-  type Endpoint,
-  endpointText,
-  isLoopback,
-  LOG_LEVELS,
-  parseEndpoint,
-  signerAddressText,
-} from './settings.ts';
+export { type Config, type ConfigValues, LOG_LEVELS, signerAddressText } from './settings.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

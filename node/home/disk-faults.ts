@@ -52,10 +52,6 @@ export function storeDamaged(path: string, what: string): FaultError {
 export const isDamage = (error: unknown): error is FaultError =>
   error instanceof FaultError && error.code === 'STORE_DAMAGED';
 
-/** Whether the database is damaged, or an access to it has failed. */
-export const isDatabaseFault = (error: unknown): error is FaultError =>
-  error instanceof FaultError && ['STORE_DAMAGED', 'STORE_FAILED', 'DISK_FULL'].includes(error.code);
-
 /** Whether the process had no file descriptor left. LevelDB tells that only in the message. */
 export const isOutOfFiles = ({ message }: Error): boolean => /too many open files/i.test(message);
 

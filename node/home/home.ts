@@ -10,10 +10,11 @@ import { parseGenesis } from '../../ledger/genesis/file.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
+import { loadKey, loadKeyFile } from '../../server/key-file.ts';
 import { checkEngine } from '../engines.ts';
 import { type Config, type Environment, loadConfig } from './config.ts';
 import { votedFileIn } from './key-use.ts';
-import { loadKey, loadKeyFile, validatorKeyPath } from './keys.ts';
+import { validatorKeyPath } from './keys.ts';
 import { parseSignerAddress, type SignerAddress } from './settings.ts';
 import { uncheckedFault } from './unchecked-signatures.ts';
 

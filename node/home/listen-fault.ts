@@ -1,5 +1,6 @@
 import { FaultError } from '../../ledger/types/errors.ts';
-import { type Endpoint, endpointText, environmentName } from './settings.ts';
+import { type Endpoint, endpointText } from '../../server/endpoint.ts';
+import { environmentName } from './settings.ts';
 
 const LISTEN_FAULTS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'PORT_IN_USE',

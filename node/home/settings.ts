@@ -10,12 +10,7 @@ import { durationMs } from '../../client/text/duration.ts';
 import { keyTypeOf, parsePublicKey } from '../../ledger/crypto/keys.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { MODULE_SETTINGS, type ModuleSettings } from '../../modules/settings.ts';
-
-/** A host and a port. An IPv6 address is written in brackets in the text form, without them here. */
-export interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-}
+import { type Endpoint, endpointText, isLoopback, parseEndpoint } from '../../server/endpoint.ts';
 
 export interface Setting<T> {
   /** Completes "… must be". */
@@ -134,24 +129,6 @@ function optionalText(accepts: string, summary: string, isValid = (_text: string
     fromText: text => text,
   };
 }
-
-/** `127.0.0.1:7401`, `[::1]:7401` or `localhost:7401`; port 0 picks a free one. */
-export function parseEndpoint(text: string): Endpoint | null {
-  const match = /^(?:\[([0-9a-fA-F:.]+)\]|([A-Za-z0-9.-]{1,253})):(\d{1,5})$/.exec(text);
-  const host = match?.[1] ?? match?.[2];
-  const port = Number(match?.[3]);
-  if (host === undefined || port > 65_535) return null;
-  return match?.[1] !== undefined && isIP(host) !== 6 ? null : { host, port };
-}
-
-export const endpointText = ({ host, port }: Endpoint): string =>
-  isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
-
-/**
- * Whether `host` is a loopback address. False for every host name, even localhost: what a name resolves to is decided
- * elsewhere and may change.
- */
-export const isLoopback = (host: string): boolean => host === '::1' || (isIPv4(host) && host.startsWith('127.'));
 
 /** Whether `text` is an IP address, with or without the length of a prefix. */
 function isSubnet(text: string): boolean {

@@ -5,8 +5,8 @@
  */
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
+import { endpointText, isLoopback } from '../../server/endpoint.ts';
 import type { Config } from './config.ts';
-import { endpointText, isLoopback } from './settings.ts';
 
 const BENCH_CHAIN_PREFIX = 'bench-';
 

@@ -9,7 +9,7 @@ import { BlockList, isIP } from 'node:net';
 import { KEY_TYPE_BYTES } from '../../ledger/crypto/port.ts';
 import { decode, encode, list, struct, text, uint } from '../../ledger/types/codec.ts';
 import { type Height, height, type PublicKey, publicKey } from '../../ledger/types/ids.ts';
-import type { Endpoint } from '../home/settings.ts';
+import type { Endpoint } from '../../server/endpoint.ts';
 import { CONNECTIONS_MAX, DIAL_TIMEOUT_MS } from '../limits.ts';
 import { addressKey, isSameEndpoint, peerAddress, tcpEndpoint } from '../network/multiaddr.ts';
 import type { Network } from '../network/network.ts';

@@ -4,7 +4,8 @@ import type { Fault } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { BlockTimes } from '../agreement/ports.ts';
 import { UNREADY_CODES } from '../agreement/readiness.ts';
-import type { ConnectionLimit, QuotaLimit } from '../rpc/ports.ts';
+import type { QuotaLimit } from '../rpc/http/quota.ts';
+import type { ConnectionLimit } from '../rpc/ports.ts';
 import { createBudgetWatch } from './budget-watch.ts';
 import { METRICS, type MeasuredParts, type MetricName, SECONDS } from './metric-definitions.ts';
 

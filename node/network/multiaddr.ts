@@ -9,7 +9,7 @@ import { KEY_TYPE_BYTES } from '../../ledger/crypto/port.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-import type { Endpoint } from '../home/settings.ts';
+import type { Endpoint } from '../../server/endpoint.ts';
 
 /** Identity multihash of 36 bytes: key type 1 (ed25519), then 32 key bytes. */
 const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);

@@ -3,7 +3,7 @@
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
-import type { Endpoint } from '../home/settings.ts';
+import type { Endpoint } from '../../server/endpoint.ts';
 import type { Log } from '../log/log.ts';
 import type { Topic } from './gossip.ts';
 import type { Hello } from './hello.ts';

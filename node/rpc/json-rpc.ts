@@ -11,7 +11,7 @@ import { holdsReceipt, RESPONSE_BYTES_MAX, resultBytesMax } from '../../client/r
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { HASHED_LENGTH_MAX } from '../../ledger/types/json.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
-import { cancelled, ERRORS, errorObject, fault, publicFault, responseBacklogFull } from '../errors.ts';
+import { cancelled, ERRORS, errorText, fault, publicFault, responseBacklogFull } from '../errors.ts';
 import { createGroup, createTurnBudget, type Slices } from '../scheduling/scheduler.ts';
 import { scopeFault } from './auth/scopes.ts';
 import { type CallContext, LARGE_BYTES, LARGE_REQUEST_BYTES, type Method, type Params, VALUE_BYTES } from './method.ts';
@@ -142,13 +142,6 @@ export const tooManyLargeRequests = (): Fault =>
 
 function refuse(reason: Fault, id: Id = null): Response {
   return { text: errorText(id, reason), refused: reason };
-}
-
-export function errorText(id: Id, reason: Fault): string {
-  const { code, message, data } = errorObject(reason);
-  // If an error has `data`, clients such as web3j show nothing else of it.
-  const error = { code, message, data: typeof data === 'object' ? { message, ...data } : data };
-  return JSON.stringify({ jsonrpc: '2.0', error, id });
 }
 
 function isId(value: unknown): value is Id {

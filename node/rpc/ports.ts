@@ -31,6 +31,7 @@ import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-inde
 import type { FindNonEmpty } from '../storage/indexes/non-empty-blocks.ts';
 import type { LazyList } from '../storage/lazy-list.ts';
 import type { StateEntry } from '../storage/state-values.ts';
+import type { QuotaLimit } from './http/quota.ts';
 
 export type { LazyList, OrderedReader, StateEntry };
 
@@ -269,10 +270,6 @@ export const CONNECTION_LIMITS = [
   'websockets_of_address',
 ] as const;
 export type ConnectionLimit = (typeof CONNECTION_LIMITS)[number];
-
-/** What a caller has used up: its calls per second, or its memory for requests and responses. */
-export const QUOTA_LIMITS = ['rate', 'memory'] as const;
-export type QuotaLimit = (typeof QUOTA_LIMITS)[number];
 
 export interface ServerReporter extends Reporter {
   /** Called whenever a quota refuses or delays something, which may be before any method is called. */

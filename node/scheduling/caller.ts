@@ -1,7 +1,7 @@
 /** Identifies the caller of a request, for rate limits and quotas. */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { Address6 } from 'ip-address';
-import { isLoopback, parseEndpoint } from '../home/settings.ts';
+import { isLoopback, parseEndpoint } from '../../server/endpoint.ts';
 
 /** A household or a server usually gets a whole /64 of IPv6 addresses, so all of these count as one caller. */
 const IPV6_SUBNET = 64;

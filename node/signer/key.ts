@@ -3,8 +3,9 @@ import { VaultKey } from '../../client/vault/transit.ts';
 import { Vault } from '../../client/vault/vault.ts';
 import { asExternalKey, type ExternalKey } from '../../client/wallet/signing-key.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
+import { loadKeyFile } from '../../server/key-file.ts';
 import type { Environment } from '../home/config.ts';
-import { loadKeyFile, validatorKeyPath } from '../home/keys.ts';
+import { validatorKeyPath } from '../home/keys.ts';
 import type { Log } from '../log/log.ts';
 
 export interface SignerKey extends ExternalKey {

@@ -12,9 +12,9 @@ import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { MODULES } from '../../modules/rules.ts';
 import { withStore } from '../../node/audit/stopped-node.ts';
 import { loadHome } from '../../node/home/home.ts';
-import { loadKey } from '../../node/home/keys.ts';
 import { resumeChain } from '../../node/state/resume.ts';
 import type { Store } from '../../node/storage/store.ts';
+import { loadKey } from '../../server/key-file.ts';
 
 /** Opens the chain and the store of the stopped node in `home` for `use`. */
 export function withChain<T>(home: string, use: (chain: Chain, store: Store) => Promise<T>): Promise<T> {

@@ -11,11 +11,11 @@ import { genesisId } from '../../ledger/genesis/genesis.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { type Home, loadHome } from '../../node/home/home.ts';
-import type { Endpoint } from '../../node/home/settings.ts';
 import { CONNECTIONS_PER_HOST_PER_SECOND_MAX } from '../../node/limits.ts';
 import { encodeFrames } from '../../node/network/framing.ts';
 import { type Hello, hello, PROTOCOL_VERSION, validatorBinding } from '../../node/network/hello.ts';
 import { tcpAddress } from '../../node/network/multiaddr.ts';
+import type { Endpoint } from '../../server/endpoint.ts';
 import { GOSSIP_PROTOCOL, socketOf, startHostilePeer, writeHello } from '../support/hostile-peer.ts';
 import { PEER_FLOODS, ROUND_MS, STRANGER_FLOODS } from './peer-floods.ts';
 

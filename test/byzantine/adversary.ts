@@ -23,10 +23,10 @@ import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.
 import { type IdentifiedTransaction, leavesOf } from '../../ledger/types/transaction.ts';
 import { MODULES } from '../../modules/rules.ts';
 import { createEnvelopes, type Envelopes } from '../../node/agreement/envelope.ts';
-import { parseEndpoint } from '../../node/home/settings.ts';
 import { PROTOCOL_VERSION, validatorBinding } from '../../node/network/hello.ts';
 import { createNetwork, type Network } from '../../node/network/network.ts';
 import { certifiedBlock, certifiedBlockBytes, syncQuestion } from '../../node/sync/messages.ts';
+import { parseEndpoint } from '../../server/endpoint.ts';
 import { sealed } from '../support/sealed.ts';
 import type { Cluster, Node } from './cluster.ts';
 

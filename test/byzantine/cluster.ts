@@ -13,7 +13,7 @@ import type { ChainStatus } from '../../client/api.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import type { NodeId, PublicKey } from '../../ledger/types/ids.ts';
-import { loadKey } from '../../node/home/keys.ts';
+import { loadKey } from '../../server/key-file.ts';
 import { createFundedNetwork, type FundedNetwork } from '../support/funded-network.ts';
 import { eventually } from '../support/wait-until.ts';
 

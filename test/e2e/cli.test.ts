@@ -6,7 +6,7 @@ import { choosePorts } from '../../cli/network/ports.ts';
 import { spawnNode, stopNode } from '../../cli/network/process.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { configText, loadConfig } from '../../node/home/config.ts';
-import { createKey } from '../../node/home/keys.ts';
+import { createKey } from '../../server/key-file.ts';
 import { eventually } from '../support/wait-until.ts';
 import { spawnCli } from '../unit/cli/run.ts';
 import { expectRefusal, runCommand, startUserNetwork, type UserNetwork } from './command-line.ts';

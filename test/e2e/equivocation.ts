@@ -3,7 +3,7 @@ import { publicKeyOf, sha256Hex, sign } from '#crypto';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT, votePayload } from '../../ledger/types/certificate.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
-import { loadKey } from '../../node/home/keys.ts';
+import { loadKey } from '../../server/key-file.ts';
 
 /**
  * Creates evidence of equivocation: two commit votes for different blocks in one view, signed with the validator's key.

@@ -14,7 +14,7 @@ import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { loadConfig } from '../../node/home/config.ts';
-import { loadKey } from '../../node/home/keys.ts';
+import { loadKey } from '../../server/key-file.ts';
 import { createFundedNetwork, type Sender } from '../support/funded-network.ts';
 import { withNodeOption } from '../support/node-option.ts';
 import { addObserver } from '../support/observers.ts';

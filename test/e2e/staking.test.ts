@@ -24,7 +24,7 @@ import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
-import { loadKey } from '../../node/home/keys.ts';
+import { loadKey } from '../../server/key-file.ts';
 import { newKey, type Sender, TOKEN } from '../support/funded-network.ts';
 import { eventually } from '../support/wait-until.ts';
 import { equivocationOf } from './equivocation.ts';

@@ -27,7 +27,7 @@ import { type Fault, unwrap } from '../../ledger/types/errors.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
 import { sendOperations } from '../../modules/kv/client/send.ts';
 import { loadGenesis } from '../../node/home/home.ts';
-import { loadKey } from '../../node/home/keys.ts';
+import { loadKey } from '../../server/key-file.ts';
 import { sh } from '../support/outside-programs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { startVault, type VaultServer } from '../support/vault-server.ts';

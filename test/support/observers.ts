@@ -7,8 +7,8 @@ import { nodeName } from '../../cli/network/plan.ts';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { configText, loadConfig } from '../../node/home/config.ts';
-import { createKey, loadKey } from '../../node/home/keys.ts';
 import { peerAddress } from '../../node/network/multiaddr.ts';
+import { createKey, loadKey } from '../../server/key-file.ts';
 
 const nodeKeyPath = (home: string): string => join(home, 'keys', 'node.key');
 

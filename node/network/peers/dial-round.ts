@@ -3,7 +3,7 @@
  * Dishonest ones may answer first with others, so the order of arrival must not decide which are tried.
  */
 import type { PublicKey } from '../../../ledger/types/ids.ts';
-import type { Endpoint } from '../../home/settings.ts';
+import type { Endpoint } from '../../../server/endpoint.ts';
 import { DIAL_ADDRESSES_MAX } from '../../limits.ts';
 import { isSameEndpoint } from '../multiaddr.ts';
 

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { isLoopbackName } from '../../../client/rpc/node-url.ts';
-import type { Config } from '../../home/settings.ts';
+import type { ServerSettings } from '../../../server/settings.ts';
 import { callerOf, trustProxies } from '../../scheduling/caller.ts';
 import { hostName } from '../http/origin-check.ts';
 
@@ -18,7 +18,7 @@ export interface Encryption {
 export function createEncryptionCheck({
   proxies,
   plainHttp,
-}: Pick<Config['rpc'], 'proxies' | 'plainHttp'>): Encryption {
+}: Pick<ServerSettings['rpc'], 'proxies' | 'plainHttp'>): Encryption {
   const isProxy = trustProxies(proxies).has;
 
   function isPlainPage({ socket, headers }: IncomingMessage): boolean {

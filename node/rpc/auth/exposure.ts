@@ -1,10 +1,11 @@
 /** Judges whether the settings protect the ports that other machines can reach. */
 import type { Fault } from '../../../ledger/types/errors.ts';
-import { type Config, type Endpoint, endpointText, isLoopback } from '../../home/settings.ts';
+import { type Endpoint, endpointText, isLoopback } from '../../../server/endpoint.ts';
+import type { ServerSettings } from '../../../server/settings.ts';
 
-export const needsToken = ({ auth }: Config): boolean => auth.local || auth.keys !== null;
+export const needsToken = ({ auth }: ServerSettings): boolean => auth.local || auth.keys !== null;
 
-export const needsCredentials = (config: Config): boolean =>
+export const needsCredentials = (config: ServerSettings): boolean =>
   needsToken(config) || config.tls.clientAuthorities !== null;
 
 export const isBeyondLoopback = ({ host }: Endpoint): boolean => !isLoopback(host) && host !== 'localhost';
@@ -14,7 +15,7 @@ const openHint = (section: string): string =>
   `or QUORATE_${section.toUpperCase()}_OPEN=true: docs/access.md`;
 
 /** Returns a fault if other machines can call without credentials, and no setting says that they may. */
-export function exposureFault(config: Config): Fault | null {
+export function exposureFault(config: ServerSettings): Fault | null {
   const { rpc, metrics } = config;
   if (needsCredentials(config)) return null;
   if (isBeyondLoopback(rpc.listen) && !rpc.open)
@@ -33,7 +34,7 @@ export function exposureFault(config: Config): Fault | null {
 }
 
 /** Returns a fault if other machines need a token, and have no safe way to send it. */
-export function unencryptedFault(config: Config): Fault | null {
+export function unencryptedFault(config: ServerSettings): Fault | null {
   const { rpc, tls } = config;
   const isEncrypted = tls.certificate !== null || rpc.proxies.length > 0 || rpc.plainHttp;
   if (isEncrypted || !needsToken(config) || !isBeyondLoopback(rpc.listen)) return null;

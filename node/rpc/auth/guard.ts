@@ -2,8 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Watching } from '../../../client/follow-changes.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
+import type { ServerSettings } from '../../../server/settings.ts';
 import { cancelled, fault } from '../../errors.ts';
-import type { Config } from '../../home/settings.ts';
 import type { Requester, Scheduler } from '../../scheduling/scheduler.ts';
 import { createEncryptionCheck, type Encryption } from './encryption.ts';
 import { SCOPES, type Scope } from './scopes.ts';
@@ -11,8 +11,6 @@ import { certificateFault, openTls, type Tls } from './tls.ts';
 import { openTokens, type Verdict } from './tokens.ts';
 
 export type { Verdict };
-
-type GuardSettings = Pick<Config, 'auth' | 'tls' | 'rpc'>;
 
 /** Who asks, for the turns and the rate limit of verifications. */
 export interface Applicant extends Requester {
@@ -52,7 +50,7 @@ export const NO_GUARD: Guard = {
 };
 
 /** Loads the files that the settings name, and follows them until `watching.signal` is aborted. */
-export async function openGuard(home: string, settings: GuardSettings, watching: Watching): Promise<Guard> {
+export async function openGuard(home: string, settings: ServerSettings, watching: Watching): Promise<Guard> {
   const tls = await openTls(home, settings.tls, watching);
   const tokens = await openTokens(home, settings.auth, watching);
   const needsCertificate = settings.tls.clientAuthorities !== null;

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { compactVerify } from 'jose/jws/compact/verify';
 import { SignJWT } from 'jose/jwt/sign';
 import type { Millis } from '../../../ledger/types/ids.ts';
-import { loadKey } from '../../home/keys.ts';
+import { loadKey } from '../../../server/key-file.ts';
 import type { Scope } from './scopes.ts';
 
 export const LOCAL_ISSUER = 'urn:quorate:local';

@@ -5,8 +5,8 @@ import { resolve } from 'node:path';
 import { createSecureContext, createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
 import { type Watching, watch } from '../../../client/follow-changes.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
+import type { ServerSettings } from '../../../server/settings.ts';
 import { fault } from '../../errors.ts';
-import type { Config } from '../../home/settings.ts';
 import { invalidFile, readNamedFile } from './files.ts';
 import { isCertificate, pemBlocks } from './pem.ts';
 
@@ -115,7 +115,7 @@ export const certificateFault = (error: string): Fault =>
  */
 export async function openTls(
   home: string,
-  { certificate, key, clientAuthorities }: Config['tls'],
+  { certificate, key, clientAuthorities }: ServerSettings['tls'],
   watching: Watching,
   names: TlsNames = SETTINGS,
 ): Promise<Tls | null> {

@@ -6,8 +6,8 @@ import { LRUCache } from 'lru-cache';
 import { type Watching, watch } from '../../../client/follow-changes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
+import type { ServerSettings } from '../../../server/settings.ts';
 import { fault } from '../../errors.ts';
-import type { Config } from '../../home/settings.ts';
 import { isAccessToken, scopesOf } from './claims.ts';
 import {
   LOCAL_ALGORITHM,
@@ -46,7 +46,11 @@ interface Verified {
 }
 
 /** Returns null if the settings ask for no tokens. Throws the faults of the files that they name. */
-export async function openTokens(home: string, settings: Config['auth'], watching: Watching): Promise<Tokens | null> {
+export async function openTokens(
+  home: string,
+  settings: ServerSettings['auth'],
+  watching: Watching,
+): Promise<Tokens | null> {
   const verified = new LRUCache<string, Verified>({ max: VERIFIED_TOKENS_MAX });
   /** Counts the changes of keys and revocations, so that a verification that overlaps one is not remembered. */
   let changes = 0;
@@ -81,7 +85,7 @@ export async function openTokens(home: string, settings: Config['auth'], watchin
 
 async function openIssuers(
   home: string,
-  { local, keys, issuer, audience, algorithms }: Config['auth'],
+  { local, keys, issuer, audience, algorithms }: ServerSettings['auth'],
   changed: () => void,
   watching: Watching,
 ): Promise<ReadonlyMap<string, Issuer>> {

@@ -5,10 +5,10 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Fault } from '../../../ledger/types/errors.ts';
-import { cancelled, fault, responseBacklogFull } from '../../errors.ts';
+import { cancelled, errorText, fault, responseBacklogFull } from '../../errors.ts';
 import type { Admission } from '../../intake/outcomes.ts';
 import { createGroup, endOfTurn } from '../../scheduling/scheduler.ts';
-import { afterExecution, type Dispatcher, errorText, respond, tooManyLargeRequests } from '../json-rpc.ts';
+import { afterExecution, type Dispatcher, respond, tooManyLargeRequests } from '../json-rpc.ts';
 import { type CallContext, createReservation, LARGE_REQUEST_BYTES } from '../method.ts';
 import { presentAdmission } from '../methods/tx.ts';
 import type { ChainReader, NodeReader, Submitter } from '../ports.ts';

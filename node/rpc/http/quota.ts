@@ -9,7 +9,10 @@ import { fault } from '../../errors.ts';
 import { type Caller, type CallerId, callerOf, trustProxies } from '../../scheduling/caller.ts';
 import { Limiter } from '../../scheduling/limiter.ts';
 import { Quota as SharedQuota } from '../../scheduling/quota.ts';
-import type { QuotaLimit } from '../ports.ts';
+
+/** What a caller has used up: its calls per second, or its memory for requests and responses. */
+export const QUOTA_LIMITS = ['rate', 'memory'] as const;
+export type QuotaLimit = (typeof QUOTA_LIMITS)[number];
 
 /**
  * The addresses whose rate is tracked. Without this bound, requests from many addresses could grow the table of the

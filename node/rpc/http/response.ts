@@ -6,9 +6,8 @@ import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyReply } from 'fastify';
 import type { Fault } from '../../../ledger/types/errors.ts';
-import { errorObject, fault, httpStatus } from '../../errors.ts';
+import { errorObject, errorText, fault, httpStatus } from '../../errors.ts';
 import { challengeOf } from '../auth/bearer.ts';
-import { errorText } from '../json-rpc.ts';
 import { discardBody } from './request-body.ts';
 
 /**

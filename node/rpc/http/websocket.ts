@@ -7,13 +7,13 @@
 import type { IncomingMessage } from 'node:http';
 import websocket from '@fastify/websocket';
 import type { FastifyInstance } from 'fastify';
-import { fault } from '../../errors.ts';
+import { errorText, fault } from '../../errors.ts';
 import { Quota as SharedQuota } from '../../scheduling/quota.ts';
 import { createGroup, type Scheduler } from '../../scheduling/scheduler.ts';
 import { sleep } from '../../scheduling/sleep.ts';
 import { bearerToken } from '../auth/bearer.ts';
 import type { Applicant, Guard } from '../auth/guard.ts';
-import { type Dispatcher, errorText, respond } from '../json-rpc.ts';
+import { type Dispatcher, respond } from '../json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from '../method.ts';
 import type { ServerReporter } from '../ports.ts';
 import { createSubscriptions } from '../subscriptions/subscriber.ts';

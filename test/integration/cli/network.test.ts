@@ -23,7 +23,7 @@ import { networkStatus } from '../../../cli/network/status.ts';
 import { networkUp, type UpNode } from '../../../cli/network/up.ts';
 import { parseGenesis } from '../../../ledger/genesis/file.ts';
 import { loadConfig, verificationWorkers } from '../../../node/home/config.ts';
-import { loadKey } from '../../../node/home/keys.ts';
+import { loadKey } from '../../../server/key-file.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { PROGRAM, runCli, spawnCli } from '../../unit/cli/run.ts';

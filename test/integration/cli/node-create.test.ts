@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import { loadKey } from '../../../node/home/keys.ts';
+import { loadKey } from '../../../server/key-file.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { PROGRAM, runCli, spawnCli } from '../../unit/cli/run.ts';

@@ -10,9 +10,9 @@ import { encryptKeys } from '../../../../client/wallet/key-file.ts';
 import { walletFromSecret } from '../../../../client/wallet/wallet.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { createKey } from '../../../../node/home/keys.ts';
 import { authKeyPath, loadAuthKey, signToken } from '../../../../node/rpc/auth/local-tokens.ts';
 import type { Scope } from '../../../../node/rpc/auth/scopes.ts';
+import { createKey } from '../../../../server/key-file.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../../cli/quorate.js', import.meta.url));
 

@@ -7,7 +7,7 @@ import { unwrap } from '../../../../ledger/types/errors.ts';
 import { closestWord } from '../../../../ledger/types/support/edit-distance.ts';
 import { configText, loadConfig, parseConfig } from '../../../../node/home/config.ts';
 import { listenFault } from '../../../../node/home/listen-fault.ts';
-import { endpointText, parseEndpoint } from '../../../../node/home/settings.ts';
+import { endpointText, parseEndpoint } from '../../../../server/endpoint.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 const directory = temporaryDirectory();

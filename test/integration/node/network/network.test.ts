@@ -3,7 +3,6 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId, Hash, PublicKey } from '../../../../ledger/types/ids.ts';
-import { endpointText } from '../../../../node/home/settings.ts';
 import { DIRECT_MESSAGE_BYTES_MAX, GOSSIP_MESH_MAX, GOSSIP_MESSAGE_BYTES_MAX } from '../../../../node/limits.ts';
 import { GOSSIP_VOTE_REPEAT_MS } from '../../../../node/network/gossip.ts';
 import { validatorBinding } from '../../../../node/network/hello.ts';
@@ -11,6 +10,7 @@ import { addressKey, peerAddress, peerIdText, tcpEndpoint } from '../../../../no
 import { REDIAL_MS_MAX } from '../../../../node/network/peers/dialer.ts';
 import { BURST_MS } from '../../../../node/network/time-budget.ts';
 import type { Verdict } from '../../../../node/network/transport.ts';
+import { endpointText } from '../../../../server/endpoint.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import {
   CHAIN,

@@ -9,8 +9,8 @@ import { concatBytes, toHex } from '../../../../ledger/types/bytes.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import { tagPrefix } from '../../../../ledger/types/domain-tags.ts';
 import { type ChainId, publicKey } from '../../../../ledger/types/ids.ts';
-import { loadKey } from '../../../../node/home/keys.ts';
 import { IDLE_TIMEOUT_MS_MAX } from '../../../../node/network/idle-timeout.ts';
+import { loadKey } from '../../../../server/key-file.ts';
 import { CHAIN, createHome, QUIET, RawNode, start, vote } from '../../../unit/node/signer/fixtures.ts';
 
 it('names its key, and signs votes and the authorisation of a node, in the order of the requests', async () => {

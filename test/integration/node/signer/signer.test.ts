@@ -13,10 +13,10 @@ import type { Result } from '../../../../ledger/types/errors.ts';
 import { type ChainId, type PublicKey, publicKey } from '../../../../ledger/types/ids.ts';
 import type { TransactionBody } from '../../../../ledger/types/transaction.ts';
 import { loadHome } from '../../../../node/home/home.ts';
-import { loadKey } from '../../../../node/home/keys.ts';
 import { bindingPayload } from '../../../../node/network/hello.ts';
 import { openSigner, type Signer, type SignerPorts } from '../../../../node/signer/signer.ts';
 import { doneFrame, refusalFrame, signedBytesOf } from '../../../../node/signer/wire.ts';
+import { loadKey } from '../../../../server/key-file.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 import { CHAIN, createHome, RawNode, start, vote } from '../../../unit/node/signer/fixtures.ts';
 

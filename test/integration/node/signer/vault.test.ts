@@ -6,9 +6,10 @@ import { publicKeyOf, verify } from '#crypto';
 import { publicKeyText } from '../../../../ledger/crypto/keys.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { loadHome } from '../../../../node/home/home.ts';
-import { loadKey, openValidatorKey, saveVaultValidatorKey, validatorKeyPath } from '../../../../node/home/keys.ts';
+import { openValidatorKey, saveVaultValidatorKey, validatorKeyPath } from '../../../../node/home/keys.ts';
 import { bindingPayload } from '../../../../node/network/hello.ts';
 import { leaseFrame } from '../../../../node/signer/lease/wire.ts';
+import { loadKey } from '../../../../server/key-file.ts';
 import { REFERENCE, SEALED, startFakeVault } from '../../../support/fake-vault.ts';
 import { ack, CHAIN, createHome, QUIET, RawNode, start, vote } from '../../../unit/node/signer/fixtures.ts';
 

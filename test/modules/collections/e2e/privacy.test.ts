@@ -16,7 +16,7 @@ import { type CollectionClient, consent } from '../../../../modules/collections/
 import { signAccess } from '../../../../modules/collections/client/signing.ts';
 import { sealedDirectory, unseal } from '../../../../node/backup/sealing.ts';
 import { openServiceFiles } from '../../../../node/backup/service-files.ts';
-import { loadKey } from '../../../../node/home/keys.ts';
+import { loadKey } from '../../../../server/key-file.ts';
 import { runCommand } from '../../../e2e/command-line.ts';
 import { callNode, kill, start, stopAll, type TestNode } from '../../../e2e/network.ts';
 import { startReceiver } from '../../../gateways/webhook/e2e/receiver.ts';

@@ -16,7 +16,7 @@ import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { collectionClient, create } from '../../../../modules/collections/client/index.ts';
-import { loadKey } from '../../../../node/home/keys.ts';
+import { loadKey } from '../../../../server/key-file.ts';
 import { callNode, start, startTestNetwork, type TestNode, waitForSameHead } from '../../../e2e/network.ts';
 import { newKey } from '../../../support/funded-network.ts';
 import { eventually } from '../../../support/wait-until.ts';

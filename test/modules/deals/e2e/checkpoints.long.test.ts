@@ -15,8 +15,8 @@ import { proposeUnchecked } from '../../../../ledger/system/validators/propose-u
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { stateProof } from '../../../../modules/deals/client/terms.ts';
 import { REMOTE_PROOF_BYTES_MAX } from '../../../../modules/deals/rules/remote-ledgers.ts';
-import { createKey, loadKey } from '../../../../node/home/keys.ts';
 import { startNode } from '../../../../node/node.ts';
+import { createKey, loadKey } from '../../../../server/key-file.ts';
 import { runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { eventually } from '../../../support/wait-until.ts';
 

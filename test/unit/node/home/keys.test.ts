@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { toHex } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
-import { createKey, createValidatorKey, loadKey } from '../../../../node/home/keys.ts';
+import { createValidatorKey } from '../../../../node/home/keys.ts';
+import { createKey, loadKey } from '../../../../server/key-file.ts';
 import { AS_ROOT } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 

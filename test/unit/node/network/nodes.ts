@@ -4,13 +4,13 @@ import { publicKeyOf, sha256 } from '#crypto';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId, Hash, PublicKey } from '../../../../ledger/types/ids.ts';
-import { parseEndpoint } from '../../../../node/home/settings.ts';
 import type { FrameReader } from '../../../../node/network/framing.ts';
 import type { Topic } from '../../../../node/network/gossip.ts';
 import { type Hello, PROTOCOL_VERSION, validatorBinding } from '../../../../node/network/hello.ts';
 import { createNetwork, type Network } from '../../../../node/network/network.ts';
 import type { NetworkHandlers, NetworkOptions, Peer } from '../../../../node/network/ports.ts';
 import type { Channel, DisconnectReason } from '../../../../node/network/session.ts';
+import { parseEndpoint } from '../../../../server/endpoint.ts';
 
 export const CHAIN = 'test-network' as ChainId;
 export const GENESIS = '11'.repeat(32) as Hash;

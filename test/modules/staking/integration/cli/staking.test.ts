@@ -19,7 +19,7 @@ import { utf8 } from '../../../../../ledger/types/bytes.ts';
 import { BYZANTINE_COMMIT, votePayload } from '../../../../../ledger/types/certificate.ts';
 import { unwrap } from '../../../../../ledger/types/errors.ts';
 import { MODULES } from '../../../../../modules/rules.ts';
-import { loadKey } from '../../../../../node/home/keys.ts';
+import { loadKey } from '../../../../../server/key-file.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { runCli } from '../../../../unit/cli/run.ts';
 import { startStubServer } from '../../../../unit/client/stub-server.ts';

@@ -14,7 +14,7 @@ import { captureRoutes } from '../../../../../modules/supply/gateway/capture-rou
 import { startGateway } from '../../../../../modules/supply/gateway/gateway.ts';
 import { createPages } from '../../../../../modules/supply/gateway/http/pages.ts';
 import type { CaptureJob } from '../../../../../modules/supply/gateway/job-records.ts';
-import * as preflight from '../../../../../node/composition/preflight.ts';
+import * as preflight from '../../../../../server/open-files.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 
