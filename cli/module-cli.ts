@@ -1,6 +1,6 @@
 /**
  * What a module gives the command line: its commands, and what the shared commands need to know about it.
- * modules/cli.ts lists these declarations, and commands find them in their context.
+ * app/cli.ts lists these declarations, and commands find them in their context.
  */
 
 import type { Command, Option, OptionValues } from 'commander';

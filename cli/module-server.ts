@@ -2,18 +2,18 @@
 
 export { checkSameBlock, checkSameNetwork, Follower } from '../gateways/follower/follower.ts';
 export { CONTENT_TOO_LARGE, NotTaken, postWebhook, WEBHOOK_BACKOFF } from '../gateways/webhook/post.ts';
-export { httpStatus } from '../node/errors.ts';
-export { challengeOf } from '../node/rpc/auth/bearer.ts';
-export { type Scope, scopeFault } from '../node/rpc/auth/scopes.ts';
+export { challengeOf } from '../server/auth/bearer.ts';
+export { type Scope, scopeFault } from '../server/auth/scopes.ts';
+export { httpStatus } from '../server/errors.ts';
 export {
   createScheduler,
   discardBody,
   isPipelined,
   type Scheduler,
-} from '../node/rpc/http/plain-server.ts';
-export { readBody } from '../node/rpc/http/request-body.ts';
-export { isResponding } from '../node/rpc/http/response.ts';
-export { VERSION } from '../node/version.ts';
+} from '../server/http/plain-server.ts';
+export { readBody } from '../server/http/request-body.ts';
+export { isResponding } from '../server/http/response.ts';
+export { VERSION } from '../server/version.ts';
 export { type Listener, listen } from './auth/listener.ts';
 export { type Access, admit, checkHost, loadAuthSettings, openAccess } from './gateway/access.ts';
 export { receiveBody } from './gateway/body.ts';

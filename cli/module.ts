@@ -6,7 +6,7 @@
 export { stateFileOf } from '../node/home/imported-state.ts';
 export { checkDirectoryOwner } from '../node/home/owner.ts';
 export { installFile, replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
-export { needsCredentials, unencryptedFault } from '../node/rpc/auth/exposure.ts';
+export { needsCredentials, unencryptedFault } from '../server/auth/exposure.ts';
 export { isLoopback } from '../server/endpoint.ts';
 export { openKey } from '../server/key-file.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';

@@ -10,7 +10,7 @@ const fromRoot = (path: string): URL => new URL(`../${path}`, import.meta.url);
 export const LAUNCHER = fileURLToPath(fromRoot('cli/quorate.js'));
 
 /** The EPCIS documents of the demo. */
-export const DEMO_EVENTS = fromRoot('cli/demo/events/');
+export const DEMO_EVENTS = fromRoot('app/demo/events/');
 
 /** A folder of a module that is shipped as it is. */
 export const moduleFolder = (path: string): string => fileURLToPath(fromRoot(`modules/${path}`));

@@ -53,10 +53,11 @@ const NODE_ENVIRONMENT = {
 
 const ROOT = path.join(path.dirname(fileURLToPath(import.meta.url)), '..');
 const BUILT = path.join(ROOT, 'program', 'main.js');
-const SOURCE = path.join(ROOT, 'cli', 'main.ts');
+const SOURCE = path.join(ROOT, 'app', 'main.ts');
 /** Everything that goes into the bundle. */
 const SOURCES = [
-  ...['cli', 'client', 'consensus', 'explorer', 'gateways', 'ledger', 'modules', 'node', 'scripts', 'package.json'],
+  ...['app', 'cli', 'client', 'consensus', 'explorer', 'gateways', 'ledger', 'modules', 'node', 'scripts', 'server'],
+  'package.json',
   'node_modules/.package-lock.json',
 ];
 /** These commands load code from test/, which imports the sources: both have to use the same modules. */

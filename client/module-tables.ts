@@ -1,4 +1,4 @@
-/** How a module declares a table of the export. modules/tables.ts lists these declarations. */
+/** How a module declares a table of the export. app/tables.ts lists these declarations. */
 
 import type { Genesis } from '../ledger/genesis/genesis.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';

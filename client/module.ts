@@ -1,4 +1,4 @@
-/** What the shared parts of the client library need from a module. modules/client.ts lists these declarations. */
+/** What the shared parts of the client library need from a module. app/client.ts lists these declarations. */
 
 import type { Height } from '../ledger/types/ids.ts';
 import type { Receipt } from '../ledger/types/receipt.ts';

@@ -1,4 +1,4 @@
-/** What a module adds to the explorer. modules/pages.ts lists the declarations. Every part is optional. */
+/** What a module adds to the explorer. app/pages.ts lists the declarations. Every part is optional. */
 
 import type { AccountState, Balance, KnownTransaction, Receipt, TransactionJson } from '../client/api.ts';
 import type { ChainId } from '../ledger/types/ids.ts';

@@ -1,7 +1,7 @@
 /** Puts the explorer together from its own pages and those of the modules. */
 
+import { MODULE_PAGES } from '../app/pages.ts';
 import type { Fault } from '../ledger/types/errors.ts';
-import { MODULE_PAGES } from '../modules/pages.ts';
 import { faultHint } from './components.ts';
 import { html, withoutPlaceholders } from './html.ts';
 import { type PageLayout, renderDocument } from './layout.ts';

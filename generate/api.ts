@@ -1,14 +1,14 @@
 /** The definitions of the API, for the outputs that describe it. */
 
 import type * as v from 'valibot';
+import { MODULE_APIS } from '../app/api.ts';
+import { MODULES } from '../app/rules.ts';
 import { assert } from '../ledger/types/assert.ts';
-import { MODULE_APIS } from '../modules/api.ts';
-import { MODULES } from '../modules/rules.ts';
 import { declarationsOf } from '../node/composition/declarations.ts';
 import { type Method, unwrapOptional } from '../node/rpc/method.ts';
 import { structureOf } from '../node/rpc/openrpc/structure.ts';
-import { annotationsOf } from '../node/rpc/schemas.ts';
 import { topicsOf } from '../node/rpc/subscriptions/subscription.ts';
+import { annotationsOf } from '../server/schemas.ts';
 
 export const { methods: METHODS, groups: METHOD_GROUPS } = declarationsOf(MODULES);
 export const TOPICS = topicsOf(MODULE_APIS);

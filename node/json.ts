@@ -3,7 +3,7 @@ import { outcomeOf } from '../client/transactions/outcome.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Fault } from '../ledger/types/errors.ts';
 import type { FinalReceipt } from '../ledger/types/receipt.ts';
-import { fault } from './errors.ts';
+import { fault } from '../server/errors.ts';
 
 export function toBase64(bytes: Bytes): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');

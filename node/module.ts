@@ -5,6 +5,7 @@
 
 // What a module declares, and the ports that it gets.
 
+export { VERSION } from '../server/version.ts';
 export type { Polling } from './changes/poll.ts';
 export type { ReceiptGuard } from './intake/receipt-guard.ts';
 export type {
@@ -29,54 +30,10 @@ export type {
   StateVersion,
 } from './rpc/ports.ts';
 export type { Service, ServicePorts } from './rpc/services.ts';
-export { VERSION } from './version.ts';
 
 // Methods: their parameters, results, pages and histories.
 
-export { createPageLimiter, formatTimestamp, fromBase64, toBase64 } from './json.ts';
-export {
-  accountRecordObject,
-  accountRecordOf,
-  findMember,
-  memberIdText,
-  memberText,
-  rolesList,
-} from './rpc/accounts.ts';
-export { consistencyParam } from './rpc/consistency.ts';
-export {
-  HISTORY_COST,
-  HISTORY_ERRORS,
-  HISTORY_NOTE,
-  historyObject,
-  historyPage,
-  historyParams,
-  type Period,
-  parsePeriod,
-  readVersion,
-  recentHeight,
-} from './rpc/history.ts';
-export { beginError, JSON_HEADERS } from './rpc/http/response.ts';
-export {
-  type CallContext,
-  createReservation,
-  type Method,
-  method,
-  type Reserve,
-} from './rpc/method.ts';
-export {
-  encodeCursor,
-  entriesPage,
-  listPage,
-  memoryPage,
-  numericCursor,
-  PAGE_ITEMS_MAX,
-  type Page,
-  type PageRequest,
-  pageObject,
-  pageParams,
-  presentPage,
-} from './rpc/pagination.ts';
-export { presentValue } from './rpc/presentation.ts';
+export { beginError, JSON_HEADERS } from '../server/http/response.ts';
 export {
   addressText,
   amountText,
@@ -103,7 +60,50 @@ export {
   tokenText,
   transactionIdText,
   type ValueOf,
-} from './rpc/schemas.ts';
+} from '../server/schemas.ts';
+export { createPageLimiter, formatTimestamp, fromBase64, toBase64 } from './json.ts';
+export {
+  accountRecordObject,
+  accountRecordOf,
+  findMember,
+  memberIdText,
+  memberText,
+  rolesList,
+} from './rpc/accounts.ts';
+export { consistencyParam } from './rpc/consistency.ts';
+export {
+  HISTORY_COST,
+  HISTORY_ERRORS,
+  HISTORY_NOTE,
+  historyObject,
+  historyPage,
+  historyParams,
+  type Period,
+  parsePeriod,
+  readVersion,
+  recentHeight,
+} from './rpc/history.ts';
+export {
+  type CallContext,
+  createReservation,
+  type Method,
+  method,
+  type Reserve,
+} from './rpc/method.ts';
+export {
+  encodeCursor,
+  entriesPage,
+  listPage,
+  memoryPage,
+  numericCursor,
+  PAGE_ITEMS_MAX,
+  type Page,
+  type PageRequest,
+  pageObject,
+  pageParams,
+  presentPage,
+} from './rpc/pagination.ts';
+export { presentValue } from './rpc/presentation.ts';
 
 // Errors.
 
@@ -120,7 +120,7 @@ export {
   parameterError,
   refusalFault,
   responseBacklogFull,
-} from './errors.ts';
+} from '../server/errors.ts';
 
 // Subscriptions of another protocol.
 
@@ -130,18 +130,18 @@ export { needsWebSocket, tooManySubscriptions } from './rpc/subscriptions/subscr
 
 // Sharing the node's time and memory among callers.
 
+export type { CallerId } from '../server/scheduling/caller.ts';
+export { TokenBucket } from '../server/scheduling/limiter.ts';
+export { Quota } from '../server/scheduling/quota.ts';
+export { createPermits } from '../server/scheduling/scheduler.ts';
+export { sleep } from '../server/scheduling/sleep.ts';
+export type { ModuleWork } from '../server/scheduling/work.ts';
 export { MIB } from './limits.ts';
 export { resumeCall, runInTurn, runSteps, runWork } from './rpc/work.ts';
-export type { CallerId } from './scheduling/caller.ts';
-export { TokenBucket } from './scheduling/limiter.ts';
-export { Quota } from './scheduling/quota.ts';
-export { createPermits } from './scheduling/scheduler.ts';
-export { sleep } from './scheduling/sleep.ts';
-export type { ModuleWork } from './scheduling/work.ts';
 
 // The database of a service, and caches.
 
-export type { NumberedFault } from './errors.ts';
+export type { NumberedFault } from '../server/errors.ts';
 export { isDamage, storeDamaged } from './home/disk-faults.ts';
 export { PageTooLarge } from './storage/level/checked-page.ts';
 export { hasDatabase, type Level, openLevel } from './storage/level/level.ts';

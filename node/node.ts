@@ -3,22 +3,23 @@
  * narrow ports that it uses, and stopped in the reverse order. Everything impure is created here and passed down.
  */
 
+import { MODULES } from '../app/rules.ts';
 import { withHandover } from '../consensus/handover/core.ts';
 import { FaultError } from '../ledger/types/errors.ts';
-import { MODULES } from '../modules/rules.ts';
+import { exposureFault, unencryptedFault } from '../server/auth/exposure.ts';
 import { removeLeftovers } from './backup/leftovers.ts';
 import { unseal } from './backup/sealing.ts';
 import { createApiPorts, openApi, startGuard, startServices } from './composition/api.ts';
 import { startChanges } from './composition/changes.ts';
 import { createConsensus } from './composition/consensus.ts';
 import { openLedger } from './composition/ledger.ts';
-import { exposureFault, unencryptedFault } from './rpc/auth/exposure.ts';
 import { loadModules } from './rpc/module-api.ts';
 import '../ledger/warm-up.ts';
+import { MODULE_APIS } from '../app/api.ts';
 import { engines } from '../consensus/registry.ts';
 import { genesisId } from '../ledger/genesis/genesis.ts';
-import { MODULE_APIS } from '../modules/api.ts';
 import { openFilesLimit } from '../server/open-files.ts';
+import { createScheduler } from '../server/scheduling/scheduler.ts';
 import { logReadiness } from './agreement/readiness.ts';
 import { openFilesFault, sodiumFault, tlsFault } from './composition/preflight.ts';
 import { clearFault, genesisTimeFault, type Home, loadHome, saveFault } from './home/home.ts';
@@ -31,7 +32,6 @@ import { createRequestFaults } from './monitoring/request-faults.ts';
 import { watchWrites } from './monitoring/write-watch.ts';
 import { readiness } from './rpc/http/health.ts';
 import type { Service } from './rpc/services.ts';
-import { createScheduler } from './scheduling/scheduler.ts';
 
 export interface StartOptions {
   readonly home: string;

@@ -12,7 +12,7 @@ import { bundleMachine } from '../modules/evm/machine/version-6/bundle.ts';
 const ROOT = join(import.meta.dirname, '..');
 
 /** Modules that are started by path: the program itself and its worker threads. */
-const ENTRIES = ['cli/main.ts', 'node/proposer/mining-worker.ts', 'node/signatures/verification-worker.ts'];
+const ENTRIES = ['app/main.ts', 'node/proposer/mining-worker.ts', 'node/signatures/verification-worker.ts'];
 
 /** Libraries with native code. They look for it relative to their own files, so they cannot be bundled. */
 const NATIVE_LIBRARIES = ['level', 'sodium-native'];

@@ -35,7 +35,7 @@ async function compileLibrary(target: string): Promise<void> {
     );
     writeFileSync(join(draft, 'package.json'), `${scope.replaceAll('.ts"', '.js"')}\n`);
     await bundleLibrary(draft, entries);
-    // client/testing.ts starts the launcher by its relative path.
+    // app/testing.ts starts the launcher by its relative path.
     mkdirSync(join(draft, 'cli'));
     writeFileSync(join(draft, 'cli', 'quorate.js'), "import '../../cli/quorate.js';\n");
     replaceDirectory(target, draft);

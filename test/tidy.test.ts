@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { dirname, join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { MODULES } from '../app/rules.ts';
 import { engines } from '../consensus/registry.ts';
-import { MODULES } from '../modules/rules.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
@@ -66,7 +66,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   { files: start('ledger/crypto/'), own: start('ledger/(types|crypto)/'), packages: /^#crypto$/ },
   { files: start('ledger/'), own: start('ledger/'), packages: /^#crypto$/ },
   {
-    files: start(RULES_OF_MODULES, 'modules/rules.ts'),
+    files: start(RULES_OF_MODULES, 'app/rules.ts'),
     own: start('ledger/', RULES_OF_MODULES),
     packages: /^#(crypto|evm)$/,
   },
@@ -94,20 +94,20 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   { files: start('modules/collections/client/document.ts'), own: start(LIBRARY), packages: /^@automerge\/automerge\// },
   { files: start('client/text/decode-text.ts'), own: start('ledger/types/'), packages: /^@exodus\/bytes\// },
   { files: start('consensus/'), own: start('consensus/', 'ledger/types/'), packages: /^$/ },
-  { files: start('client/testing.ts', 'client/watchdog.ts'), own: start(LIBRARY), packages: /^node:/ },
+  { files: start('app/testing.ts', 'client/watchdog.ts'), own: start(LIBRARY), packages: /^node:/ },
   { files: start('client/vault/'), own: start('(client|ledger)/'), packages: /^(#crypto|node:\w+)$/ },
   { files: start('client/rpc/http-post-node.ts'), own: start('client/'), packages: /^node:(http|timers\/promises)$/ },
   {
-    files: start(LIBRARY, 'modules/client.ts'),
+    files: start(LIBRARY, 'app/client.ts'),
     own: start(LIBRARY, 'modules/(rules|client).ts'),
     packages:
       /^(#crypto|#http-post|@noble\/(curves|hashes|ciphers)\/.+|@scure\/(bip39|base)(\/.+)?|@exodus\/bytes\/base64.js)$/,
   },
   { files: start('explorer/scripts/'), own: /^$/, packages: /^(node:.+|rolldown)$/ },
-  { files: start('explorer/browser/'), own: start('explorer/', 'modules/rules.ts', LIBRARY), packages: /^uplot/ },
+  { files: start('explorer/browser/'), own: start('explorer/', 'app/rules.ts', LIBRARY), packages: /^uplot/ },
   {
     files: start('explorer/', 'modules/(\\w+/)?pages'),
-    own: start('explorer/', 'modules/(\\w+/)?pages', 'modules/rules.ts', LIBRARY),
+    own: start('explorer/', 'modules/(\\w+/)?pages', 'app/rules.ts', LIBRARY),
     packages: /^$/,
   },
   { files: start('modules/(\\w+/)?settings.ts'), own: start('modules/\\w+/settings.ts'), packages: /^$/ },
@@ -135,7 +135,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   },
   {
     files: start('gateways/follower/'),
-    own: start('gateways/follower/', 'cli/', 'modules/rules.ts', LIBRARY),
+    own: start('gateways/follower/', 'cli/', 'app/rules.ts', LIBRARY),
     packages: /^(node:\w+|commander|valibot)$/,
   },
   { files: start('gateways/export.ts'), own: start('gateways/\\w+/command.ts', 'cli/'), packages: /^commander$/ },
@@ -151,7 +151,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
   },
   {
     files: start('gateways/sql/'),
-    own: start('gateways/(sql|follower)/', 'cli/', 'modules/tables.ts', LIBRARY),
+    own: start('gateways/(sql|follower)/', 'cli/', 'app/tables.ts', LIBRARY),
     packages: /^(node:\w+|commander|pg)$/,
   },
   {
@@ -165,7 +165,7 @@ const RULES: readonly { files: RegExp; own: RegExp; packages: RegExp }[] = [
       '(cli|gateways|node)/',
       'modules/(\\w+/)?(abi|cli|gateway|capture)',
       'modules/installed/(realm|bundle|testing)/',
-      'modules/rules.ts',
+      'app/rules.ts',
       LIBRARY,
     ),
     packages: /./,
@@ -263,7 +263,7 @@ describe('imports', () => {
 
   it('lets only the lists, gateways, the demo and modules that use it import a module', () => {
     const moduleOf = (path: string) => /^modules\/(\w+)\//.exec(path)?.[1];
-    const isFree = start('modules/\\w+\\.ts', 'client/index.ts', '(modules/\\w+/)?gateways?/', 'cli/demo/');
+    const isFree = start('modules/\\w+\\.ts', 'app/index.ts', '(modules/\\w+/)?gateways?/', 'cli/demo/');
     for (const path of product.filter(path => !isFree.test(path))) {
       const own = [...MODULES, INSTALLED].find(({ name }) => name === moduleOf(path));
       const allowed = [undefined, own?.name, ...(own?.uses ?? [])];
@@ -306,9 +306,9 @@ describe('imports', () => {
   });
 
   it.each([
-    ['modules/api.ts', /^node\//],
-    ['modules/cli.ts', /^cli\/main\.ts/],
-    ['modules/pages.ts', /^explorer\/routes\.ts/],
+    ['app/api.ts', /^node\//],
+    ['app/cli.ts', /^cli\/main\.ts/],
+    ['app/pages.ts', /^explorer\/routes\.ts/],
     ['node/network/libp2p/', /^node\/network\/(libp2p\/|network\.ts)/],
   ])('limits who imports %s', (target, allowed) => {
     const importers = product.filter(path => importsOf(path).some(imported => imported.startsWith(target)));

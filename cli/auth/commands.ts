@@ -8,7 +8,7 @@ import { FaultError } from '../../ledger/types/errors.ts';
 import { prepareChange } from '../../node/home/change-config.ts';
 import { loadConfig } from '../../node/home/config.ts';
 import { replaceFile } from '../../node/home/replace-file.ts';
-import { isKindScope, SCOPES, type Scope } from '../../node/rpc/auth/scopes.ts';
+import { isKindScope, SCOPES, type Scope } from '../../server/auth/scopes.ts';
 import { createKey } from '../../server/key-file.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
@@ -19,7 +19,7 @@ import { table } from '../output/layout.ts';
 import { quoted } from '../output/shell.ts';
 
 /** Loaded only by these commands, so that the others start without the library for tokens. */
-const localTokens = () => import('../../node/rpc/auth/local-tokens.ts');
+const localTokens = () => import('../../server/auth/local-tokens.ts');
 
 const SCOPE_FORMS = `${SCOPES.join(', ')}, or for the HTTP gateway submit:KIND`;
 
@@ -111,7 +111,7 @@ async function issue({ scope: scopes, ttl, name }: TokenOptions, context: Contex
       message: `the node of ${home} takes no tokens of its own`,
       hint: `run quorate auth init --home ${quoted(home)} first`,
     });
-  if (scopes.some(isKindScope)) await (await import('../../gateways/http/kinds.ts')).checkKindScopes(scopes, context);
+  if (scopes.some(isKindScope)) await (await import('./kinds.ts')).checkKindScopes(scopes, context);
   const { issuedDirectory, loadAuthKey, signToken, tokenId } = await localTokens();
   const now = Date.now();
   const token = await signToken(loadAuthKey(home), { subject: name, scopes, expiresAt: now + ttl });
@@ -146,7 +146,7 @@ async function revoke(given: string, { home, output }: Context): Promise<void> {
   const { isOwnToken, issuedDirectory, namesLocalIssuer, revokedDirectory, tokenId } = await localTokens();
   const isToken = /^eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*$/.test(given);
   const id = isToken ? tokenId(given) : given.toLowerCase();
-  const { relatedHomes } = await import('../../node/rpc/auth/related-homes.ts');
+  const { relatedHomes } = await import('../../node/home/related-homes.ts');
   const related = relatedHomes(home);
   const homes = related.filter(path => existsSync(configPath(path)));
   const elsewhere = related.filter(path => !homes.includes(path));

@@ -1,7 +1,7 @@
 /** How commands prove to nodes who calls: with a token, and with a client certificate. */
 import { type Command, Option } from 'commander';
 import { bareToken } from '../../client/rpc/node-url.ts';
-import type { TlsFiles } from '../../node/rpc/auth/tls.ts';
+import type { TlsFiles } from '../../server/auth/tls.ts';
 import { usageError } from '../fault.ts';
 import { type Output, warningOn } from '../output/output.ts';
 import { followExtraAuthorities } from './extra-authorities.ts';
@@ -51,7 +51,7 @@ async function applyTls({ output, ...credentials }: Credentials & { readonly out
   followExtraAuthorities(watching);
   const paths = tlsPathsOf(credentials);
   if (!(paths.ca || paths.cert)) return;
-  const [{ watchTlsFiles }, undici] = await Promise.all([import('../../node/rpc/auth/tls.ts'), import('./undici.ts')]);
+  const [{ watchTlsFiles }, undici] = await Promise.all([import('../../server/auth/tls.ts'), import('./undici.ts')]);
   const apply = (files: TlsFiles): void => undici.connectWith({ ...files, allowPartialTrustChain: true });
   await watchTlsFiles(paths, TLS_OPTIONS, apply, watching);
 }

@@ -1,8 +1,8 @@
 /** Follows the file of NODE_EXTRA_CA_CERTS, which Node reads only when it starts. */
 import { readFile } from 'node:fs/promises';
 import { followChanges, type Watching } from '../../client/follow-changes.ts';
-import { invalidFile } from '../../node/rpc/auth/files.ts';
-import { isCertificate, pemBlocks } from '../../node/rpc/auth/pem.ts';
+import { invalidFile } from '../../server/auth/files.ts';
+import { isCertificate, pemBlocks } from '../../server/auth/pem.ts';
 
 const VARIABLE = 'NODE_EXTRA_CA_CERTS';
 

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import type { Command } from 'commander';
-import { checkOrigin, hostName } from '../../node/rpc/http/origin-check.ts';
+import { checkOrigin, hostName } from '../../server/http/origin-check.ts';
 import { usageError } from '../fault.ts';
 
 export interface ListenOptions {

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import type { Watching } from '../../client/follow-changes.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
-import { certificateErrorOf, certificateFault, openTls, type Tls } from '../../node/rpc/auth/tls.ts';
+import { certificateErrorOf, certificateFault, openTls, type Tls } from '../../server/auth/tls.ts';
 import { endpointText } from '../../server/endpoint.ts';
 import { faultOf, usageError } from '../fault.ts';
 import { checkHost } from '../gateway/access.ts';

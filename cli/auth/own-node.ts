@@ -6,8 +6,8 @@ import { PLAIN_HTTP, withoutPassword } from '../../client/rpc/node-url.ts';
 import type { RpcOptions } from '../../client/rpc/rpc.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import type { Config } from '../../node/home/config.ts';
-import { readNamedFile } from '../../node/rpc/auth/files.ts';
-import type { Scope } from '../../node/rpc/auth/scopes.ts';
+import { readNamedFile } from '../../server/auth/files.ts';
+import type { Scope } from '../../server/auth/scopes.ts';
 import { contextOf } from '../context.ts';
 import { configOf, ownRpcUrl } from '../network/directory.ts';
 import { type Credentials, TLS_OPTIONS, tlsPathsOf } from './credentials.ts';
@@ -51,7 +51,7 @@ export async function administeredNode(command: Command): Promise<{ readonly url
 }
 
 async function ownToken(home: string, scope: Scope): Promise<string> {
-  const { loadAuthKey, signToken } = await import('../../node/rpc/auth/local-tokens.ts');
+  const { loadAuthKey, signToken } = await import('../../server/auth/local-tokens.ts');
   return signToken(loadAuthKey(home), { subject: 'operator', scopes: [scope], expiresAt: Date.now() + TOKEN_MS });
 }
 
@@ -59,7 +59,7 @@ async function ownToken(home: string, scope: Scope): Promise<string> {
 async function pinnedFetch(certificate: string, credentials: Credentials): Promise<typeof fetch> {
   const { fetchWith } = await import('./undici.ts');
   const ca = await readNamedFile('tls.certificate', certificate);
-  const { readTlsFiles } = await import('../../node/rpc/auth/tls.ts');
+  const { readTlsFiles } = await import('../../server/auth/tls.ts');
   const files = await readTlsFiles(tlsPathsOf(credentials), TLS_OPTIONS);
   return fetchWith({ ...files, ca, allowPartialTrustChain: true, checkServerIdentity: () => undefined });
 }

@@ -61,7 +61,7 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
   const [{ checkHasStandby }, homes, { relateHomes }] = await Promise.all([
     import('../../node/signer/server.ts'),
     import('../../node/composition/standby-home.ts'),
-    import('../../node/rpc/auth/related-homes.ts'),
+    import('../../node/home/related-homes.ts'),
   ]);
   const primary = loadHome(home, process.env);
   const { validator, genesis, config } = primary;

@@ -1,7 +1,7 @@
 /** Checks who may call the node: the files for TLS and tokens, and whether its port is open to all. */
 
 import type { Config } from '../../node/home/config.ts';
-import { exposureFault, isBeyondLoopback, needsCredentials, unencryptedFault } from '../../node/rpc/auth/exposure.ts';
+import { exposureFault, isBeyondLoopback, needsCredentials, unencryptedFault } from '../../server/auth/exposure.ts';
 import { atFault, type Finding, fine, runCheck, warning } from './finding.ts';
 
 /** Says nothing of a node that only its own machine can call. */
@@ -11,7 +11,7 @@ export async function examineAccess(home: string, config: Config): Promise<Findi
   if (!needsCredentials(config) && config.tls.certificate === null)
     return isBeyondLoopback(config.rpc.listen) ? [fine('access', 'open to all on purpose, by rpc.open')] : [];
   const finding = await runCheck('access', async () => {
-    const { openGuard } = await import('../../node/rpc/auth/guard.ts');
+    const { openGuard } = await import('../../server/auth/guard.ts');
     const guard = await openGuard(home, config, { signal: AbortSignal.abort(), onFault() {} });
     const needs = [guard.tls && 'TLS', config.tls.clientAuthorities && 'a certificate', guard.needsToken && 'a token'];
     const unencrypted = unencryptedFault(config);

@@ -4,9 +4,9 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { err, type Fault, ok } from '../../ledger/types/errors.ts';
 import { loadConfig } from '../../node/home/config.ts';
-import { bearerToken } from '../../node/rpc/auth/bearer.ts';
-import { type Applicant, type Guard, openGuard, type Verdict } from '../../node/rpc/auth/guard.ts';
-import { checkOrigin } from '../../node/rpc/http/origin-check.ts';
+import { bearerToken } from '../../server/auth/bearer.ts';
+import { type Applicant, type Guard, openGuard, type Verdict } from '../../server/auth/guard.ts';
+import { checkOrigin } from '../../server/http/origin-check.ts';
 import { usageError } from '../fault.ts';
 import { type Output, warningOn } from '../output/output.ts';
 

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { finished } from 'node:stream';
 import { errorCodes } from 'fastify';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { readBody } from '../../node/rpc/http/request-body.ts';
+import { readBody } from '../../server/http/request-body.ts';
 
 /**
  * Receives a body, or returns null if it is too long. Rejects if the connection closes first. Calls `reserve`, which

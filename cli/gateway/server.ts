@@ -3,8 +3,8 @@ import { METHODS, type ServerOptions } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { createPlainServer, type Scheduler } from '../../node/rpc/http/plain-server.ts';
 import { endpointText } from '../../server/endpoint.ts';
+import { createPlainServer, type Scheduler } from '../../server/http/plain-server.ts';
 import { openFilesLimit } from '../../server/open-files.ts';
 import type { Access } from './access.ts';
 

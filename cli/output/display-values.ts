@@ -3,6 +3,7 @@
  * with their type, times in UTC. Output with --json keeps the values of the ledger.
  */
 
+import { concernsTime, findRefusal, findSchema } from '../../app/rules.ts';
 import { formatAmount } from '../../client/text/amount.ts';
 import { meaningOf } from '../../client/text/meanings.ts';
 import { decodePrintable } from '../../client/text/printable-text.ts';
@@ -14,7 +15,6 @@ import { decode } from '../../ledger/types/codec.ts';
 import { isPublicKey } from '../../ledger/types/ids.ts';
 import type { Meaning } from '../../ledger/types/shape.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
-import { concernsTime, findRefusal, findSchema } from '../../modules/rules.ts';
 import type { Context } from '../context.ts';
 import { type Fields, type ModuleCli, moduleOf } from '../module-cli.ts';
 import { type UnitOf, unitsOfNode } from './units.ts';

@@ -1,6 +1,6 @@
 /** Tells how the events of a receipt change the balances of accounts. */
 
-import { MODULE_CLIENTS } from '../../modules/client.ts';
+import { MODULE_CLIENTS } from '../../app/client.ts';
 import type { ReceiptEvent } from '../api.ts';
 import type { HoldingChange, HoldingPart } from '../module.ts';
 

@@ -1,8 +1,8 @@
 /** How recent an answer has to be. Nodes and clients judge by the same rules. */
 
+import { MODULE_CLIENTS } from '../../app/client.ts';
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { MethodFamily, NamedParams, Subject } from '../module.ts';
 
 export const CONSISTENCIES = ['local', 'current', 'linearizable'] as const;

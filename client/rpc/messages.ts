@@ -1,9 +1,9 @@
 /** How the calls of the JSON-RPC client reach one node, which of them share requests, and how responses are read. */
 
 import { postTo } from '#http-post';
+import { MODULE_CLIENTS } from '../../app/client.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { ErrorObject, MethodName, Methods } from '../api.ts';
 import { Batcher, batchText, callText, responsesIn, unnumberedCall } from './call-batcher.ts';
 import { isPrivateMethod, staysTrue, subjectOf } from './consistency.ts';

@@ -1,7 +1,7 @@
 /** Faults for what a node answers, or fails to answer. */
 
+import { MODULE_CLIENTS } from '../../app/client.ts';
 import { type Fault, FaultError, type Result } from '../../ledger/types/errors.ts';
-import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { ErrorObject } from '../api.ts';
 import { objectOf } from './untrusted-json.ts';
 

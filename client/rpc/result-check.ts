@@ -2,8 +2,9 @@
  * Checks what nodes return before the client library reads it: a dishonest node can return anything. Only covers what
  * the library itself relies on.
  */
+
+import { MODULE_CLIENTS } from '../../app/client.ts';
 import { isChainId } from '../../ledger/types/ids.ts';
-import { MODULE_CLIENTS } from '../../modules/client.ts';
 import type { MethodName, Methods } from '../api.ts';
 import { boolean, type Check, isObject, list, nullable, number, object, successions, text, time } from './checks.ts';
 

@@ -2,11 +2,12 @@
  * Tells which fields are times or amounts, from what the modules declare. It goes by the name of a field within its
  * module, because what a node returns need not have the shape of any codec.
  */
+
+import { MODULE_CLIENTS } from '../../app/client.ts';
+import { MODULES } from '../../app/rules.ts';
 import { moduleNameOf } from '../../ledger/module/installed.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
 import { type Meaning, type Shape, shapeOf } from '../../ledger/types/shape.ts';
-import { MODULE_CLIENTS } from '../../modules/client.ts';
-import { MODULES } from '../../modules/rules.ts';
 
 type NamedMeaning = readonly [field: string, meaning: Meaning];
 

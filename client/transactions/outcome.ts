@@ -1,5 +1,5 @@
 /** What a receipt means for its sender. Everything that shows an outcome asks here. */
-import { MODULE_CLIENTS } from '../../modules/client.ts';
+import { MODULE_CLIENTS } from '../../app/client.ts';
 import type { Failure, RecordedOutcome } from '../module.ts';
 
 const HOOKS = MODULE_CLIENTS.flatMap(({ failureIn }) => failureIn ?? []);

@@ -1,5 +1,6 @@
 /** Shows the content of a proof. All of it is read from the proof, and none is asked of a node. */
 
+import { findSchema, MODULES } from '../../app/rules.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { isOfInstalledModule, storedValue } from '../../ledger/module/installed.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
@@ -7,7 +8,6 @@ import { type Token, tokens } from '../../ledger/system/tokens/token.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Codec, decode } from '../../ledger/types/codec.ts';
 import { shapeOf } from '../../ledger/types/shape.ts';
-import { findSchema, MODULES } from '../../modules/rules.ts';
 import { printable } from '../html.ts';
 import { capitalize } from '../text.ts';
 import { element } from './element.ts';

@@ -1,9 +1,9 @@
+import { concernsTime } from '../../app/rules.ts';
 import type { KnownTransaction, Receipt } from '../../client/api.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { fetchRefusalText, isOwnRefusal } from '../../client/transactions/refusals.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { ok } from '../../ledger/types/errors.ts';
-import { concernsTime } from '../../modules/rules.ts';
 import { backAndMore, type Fact, facts, live, PAGE_SIZE, section, warning } from '../components.ts';
 import { type Html, html, type Part } from '../html.ts';
 import {

@@ -1,5 +1,6 @@
 /** Selects events by module, kind or account. */
 
+import { MODULES } from '../../app/rules.ts';
 import type { ReceiptEvent } from '../../client/api.ts';
 import type { AskNode } from '../../client/module-tables.ts';
 import { fetchKinds, findModule, runningDeclarations } from '../../client/reading/declarations.ts';
@@ -8,7 +9,6 @@ import { isModuleName } from '../../ledger/module/installed.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
-import { MODULES } from '../../modules/rules.ts';
 
 /** An event must match one entry of each list that has any. */
 export interface Conditions {

@@ -1,5 +1,6 @@
 /** Reads and writes the values of private collections, as the account of the gateway. */
 import * as v from 'valibot';
+import { PRIVATE_DELETE, PRIVATE_PUT } from '../../cli/auth/kinds.ts';
 import type { Nodes } from '../../cli/ledger/nodes.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
@@ -9,8 +10,8 @@ import { type CollectionClient, collectionClient, type Written } from '../../mod
 import { asResult } from '../../modules/collections/client/listings.ts';
 import { isCollectionName, NAME_FORM } from '../../modules/collections/rules/collection.ts';
 import { isKey, KEY_FORM, VALUE_BYTES_MAX } from '../../modules/collections/rules/version.ts';
-import { fault } from '../../node/errors.ts';
 import { fromBase64, toBase64 } from '../../node/json.ts';
+import { fault } from '../../server/errors.ts';
 import {
   addressText,
   base64Text,
@@ -22,8 +23,7 @@ import {
   showing,
   textLike,
   timeText,
-} from '../../node/rpc/schemas.ts';
-import { PRIVATE_DELETE, PRIVATE_PUT } from './kinds.ts';
+} from '../../server/schemas.ts';
 import type { Ledger } from './ledger.ts';
 import { invalidAt, Problem } from './server/problem.ts';
 import { type Answer, type Call, type Route, route } from './server/route.ts';

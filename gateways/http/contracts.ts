@@ -5,7 +5,7 @@ import { AMOUNT_MAX } from '../../ledger/system/tokens/token.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { functionCall, type Invocation, tryOut } from '../../modules/evm/cli/invocation.ts';
-import { amountText, named, note, showing, textLike } from '../../node/rpc/schemas.ts';
+import { amountText, named, note, showing, textLike } from '../../server/schemas.ts';
 import { type Ledger, recencyParams } from './ledger.ts';
 import { invalidAt } from './server/problem.ts';
 import { type Route, route } from './server/route.ts';

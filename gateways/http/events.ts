@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { FullBlock } from '../../client/reading/block-stream.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
-import { fault } from '../../node/errors.ts';
+import { fault } from '../../server/errors.ts';
 import {
   addressText,
   countNumber,
@@ -15,7 +15,7 @@ import {
   textLike,
   timeText,
   transactionIdText,
-} from '../../node/rpc/schemas.ts';
+} from '../../server/schemas.ts';
 import { type CloudEvent, cursorAfterEvent, eventsFrom, idAfterBlock } from '../follower/events.ts';
 import { type EventFilter, fetchEventFilter } from '../follower/filter.ts';
 import { type Cursor, checkContinues, cursorAfter, Follower } from '../follower/follower.ts';

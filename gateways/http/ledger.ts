@@ -6,7 +6,7 @@ import type { AskNode } from '../../client/module-tables.ts';
 import { CONSISTENCIES, type Consistency } from '../../client/rpc/consistency.ts';
 import { type Rpc, readingLocally } from '../../client/rpc/rpc.ts';
 import { type Fault, type Result, unwrap } from '../../ledger/types/errors.ts';
-import { heightNumber, note, oneOf } from '../../node/rpc/schemas.ts';
+import { heightNumber, note, oneOf } from '../../server/schemas.ts';
 
 export interface Recency {
   readonly consistency?: Consistency | undefined;

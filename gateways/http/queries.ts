@@ -6,7 +6,7 @@ import { unwrap } from '../../ledger/types/errors.ts';
 import type { Shape } from '../../ledger/types/shape.ts';
 import type { DeclaredQuery } from '../../modules/installed/rules/declarations.ts';
 import { schemaOf } from '../../node/rpc/openrpc/payloads.ts';
-import { heightNumber, note, text } from '../../node/rpc/schemas.ts';
+import { heightNumber, note, text } from '../../server/schemas.ts';
 import { type Ledger, recencyParams } from './ledger.ts';
 import { INSTALLED_PREFIX } from './openapi/schemas.ts';
 import { type Route, route } from './server/route.ts';

@@ -6,7 +6,7 @@ import { unwrap } from '../../ledger/types/errors.ts';
 import type { MethodGroup } from '../../node/composition/declarations.ts';
 import { type Method, unwrapOptional } from '../../node/rpc/method.ts';
 import { exampleParams } from '../../node/rpc/openrpc/structure.ts';
-import { showing } from '../../node/rpc/schemas.ts';
+import { showing } from '../../server/schemas.ts';
 import { type Ledger, recencyParams } from './ledger.ts';
 import { type Route, route } from './server/route.ts';
 

@@ -1,6 +1,7 @@
 /** Checks the options of the command, and runs the gateway until it is stopped. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { MODULES } from '../../app/rules.ts';
 import type { Context } from '../../cli/context.ts';
 import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
 import { type AuthSettings, checkHost, loadAuthSettings, openAccess } from '../../cli/gateway/access.ts';
@@ -13,8 +14,7 @@ import { terminationSignal } from '../../cli/termination-signals.ts';
 import type { PassphraseOptions } from '../../cli/wallet/passphrase.ts';
 import { openSignatory } from '../../cli/wallet/store.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { MODULES } from '../../modules/rules.ts';
-import { needsToken, unencryptedFault } from '../../node/rpc/auth/exposure.ts';
+import { needsToken, unencryptedFault } from '../../server/auth/exposure.ts';
 import { gatewayRoutes } from './routes.ts';
 import { createMetrics } from './server/metrics.ts';
 import { startServer } from './server/server.ts';

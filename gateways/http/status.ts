@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import type { Address } from '../../ledger/types/address.ts';
 import { err, type Fault, ok } from '../../ledger/types/errors.ts';
-import { addressText, named, note } from '../../node/rpc/schemas.ts';
+import { addressText, named, note } from '../../server/schemas.ts';
 import type { Ledger } from './ledger.ts';
 import type { Metrics } from './server/metrics.ts';
 import { Problem } from './server/problem.ts';

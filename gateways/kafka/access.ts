@@ -4,8 +4,8 @@ import { usageError } from '../../cli/fault.ts';
 import type { Watching } from '../../client/follow-changes.ts';
 import { isLoopbackName } from '../../client/rpc/node-url.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { readNamedFile } from '../../node/rpc/auth/files.ts';
-import { watchTlsFiles } from '../../node/rpc/auth/tls.ts';
+import { readNamedFile } from '../../server/auth/files.ts';
+import { watchTlsFiles } from '../../server/auth/tls.ts';
 import { type Endpoint, endpointText, parseEndpoint } from '../../server/endpoint.ts';
 
 export interface AccessOptions {

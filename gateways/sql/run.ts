@@ -1,6 +1,7 @@
 /** Runs the export for the command line: reads its options, and shows its progress. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { TABLE_SOURCE, TABLES } from '../../app/tables.ts';
 import type { Context } from '../../cli/context.ts';
 import { usageError } from '../../cli/fault.ts';
 import { pinExport } from '../../cli/gateway/network.ts';
@@ -10,7 +11,6 @@ import { printable } from '../../cli/output/layout.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { TABLE_SOURCE, TABLES } from '../../modules/tables.ts';
 import { progressReporter } from '../follower/progress.ts';
 import type { Target } from './database.ts';
 import { ANEW, exportLedger } from './exporter.ts';

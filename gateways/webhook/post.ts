@@ -4,7 +4,7 @@ import { type Agent, request as httpRequest, type IncomingMessage } from 'node:h
 import { request as httpsRequest } from 'node:https';
 import { finished } from 'node:stream/promises';
 import { type Backoff, createDeadline, withTimeout } from '../../client/rpc/timer.ts';
-import { VERSION } from '../../node/version.ts';
+import { VERSION } from '../../server/version.ts';
 
 export interface Post {
   readonly url: URL;

@@ -9,7 +9,7 @@ import { type Output, warningOn } from '../../cli/output/output.ts';
 import { watch } from '../../client/follow-changes.ts';
 import { parseNodeUrl, tlsNeededFault } from '../../client/rpc/node-url.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { readNamedFile } from '../../node/rpc/auth/files.ts';
+import { readNamedFile } from '../../server/auth/files.ts';
 import { CLOUD_EVENT_TYPE, type CloudEvent } from '../follower/events.ts';
 import type { EventOptions } from '../follower/options.ts';
 import { runEventExport } from '../follower/run.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type * as v from 'valibot';
 import type { Method } from '../../node/rpc/method.ts';
 import { structureOf } from '../../node/rpc/openrpc/structure.ts';
-import { annotationsOf } from '../../node/rpc/schemas.ts';
+import { annotationsOf } from '../../server/schemas.ts';
 import { type Field, isPaged, METHODS, namedTypes, ownFieldsOf, ownParamsOf, schemasOf, TOPICS } from '../api.ts';
 import type { GeneratedFiles } from '../main.ts';
 

@@ -1,5 +1,5 @@
 import { type Command, Help } from 'commander';
-import { createProgram } from '../../cli/main.ts';
+import { createProgram } from '../../app/main.ts';
 import type { GeneratedFiles } from '../main.ts';
 import { code, page, table } from '../markdown.ts';
 

@@ -1,8 +1,9 @@
 /** The reference of each module, and the sentences for refusals that the client library carries. */
+
+import { MODULES } from '../../app/rules.ts';
 import { COMMON_REFUSALS, INSTALLED_REFUSALS, type LedgerModule } from '../../ledger/module/module.ts';
 import type { OperationDefinition } from '../../ledger/module/operation.ts';
 import { type Meaning, type Shape, shapeOf } from '../../ledger/types/shape.ts';
-import { MODULES } from '../../modules/rules.ts';
 import type { GeneratedFiles } from '../main.ts';
 import { code, page, table } from '../markdown.ts';
 

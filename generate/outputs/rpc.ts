@@ -1,10 +1,10 @@
 /** The reference of the API: an index with the topics, a page of methods and types for each module, and the errors. */
 import * as v from 'valibot';
-import { KNOWN_ERRORS } from '../../node/errors.ts';
 import type { Method } from '../../node/rpc/method.ts';
 import type { Topic } from '../../node/rpc/module-api.ts';
 import { exampleParams, structureOf } from '../../node/rpc/openrpc/structure.ts';
-import { annotationsOf } from '../../node/rpc/schemas.ts';
+import { KNOWN_ERRORS } from '../../server/errors.ts';
+import { annotationsOf } from '../../server/schemas.ts';
 import {
   fieldsOf,
   isPaged,
@@ -162,7 +162,7 @@ const indexPage = (): string =>
   ]);
 
 const errorsPage = (): string =>
-  page('Errors', 'node/errors.ts and the modules', [
+  page('Errors', 'server/errors.ts and the modules', [
     '`error.data` always has `code`, a word that never changes and that programs should use, and `hint`, which says ' +
       'what to do next. Any method can return those about the request itself, the rate limit, or a fault of the node, and a read `NOT_CURRENT`.',
     'If a transaction is recorded but a rule refuses one of its operations, that is no error of a call: the code ' +

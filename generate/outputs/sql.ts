@@ -1,8 +1,8 @@
 /** The reference of the tables that the export writes. */
 
+import { TABLES } from '../../app/tables.ts';
 import type { Table } from '../../client/module-tables.ts';
 import { cursorTable } from '../../gateways/sql/cursors.ts';
-import { TABLES } from '../../modules/tables.ts';
 import type { GeneratedFiles } from '../main.ts';
 import { code, page, table } from '../markdown.ts';
 
@@ -21,7 +21,7 @@ const blocksOf = ({ name, text, columns, key, indexed = [] }: Table): string[] =
 ];
 
 export const files = (): GeneratedFiles => ({
-  'docs/reference/sql.md': page('Tables of the export', 'the declarations in modules/tables.ts', [
+  'docs/reference/sql.md': page('Tables of the export', 'the declarations in app/tables.ts', [
     `[The export](../../gateways/sql/README.md) writes these tables, with [these types](../../gateways/sql/README.md#types).
 \`height\` and \`transaction_index\` join a row to \`transactions\`.`,
     ...[...TABLES, cursorTable].flatMap(blocksOf),

@@ -2,7 +2,7 @@ import { PLACE, type Table, table } from '../../client/module-tables.ts';
 import { decodePrintable } from '../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { decodeResponseBase64 } from '../../client/transactions/transaction-file.ts';
-import { changesOf } from './rules/changes.ts';
+import { changesOf } from './client/changes.ts';
 
 const values = table({
   name: 'kv_values',

@@ -4,12 +4,12 @@ import { operationOf } from '../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../client/transactions/transaction-file.ts';
 import { type Bytes, EMPTY, fromUtf8 } from '../../ledger/types/bytes.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
+import { capturedBy, RECORDED_AGAIN } from './queries/captured-events.ts';
 import { isAdmission } from './rules/admit.ts';
 import { capture, isCapture } from './rules/capture.ts';
 import { formatDecimal, parseDecimal } from './rules/epcis/decimal.ts';
 import { type Id, readId } from './rules/epcis/epc-id.ts';
 import type { Quantity, RecordedContent } from './rules/epcis/event.ts';
-import { capturedBy, RECORDED_AGAIN } from './rules/queries/captured-events.ts';
 
 /** An EPCIS event, or opening stock. */
 interface SupplyRecord {

@@ -9,7 +9,7 @@
 
 import type { ConsensusCore, Effect, Event, Resume, TimerId } from '../../consensus/core.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import { PROCESS_TIMERS, type Timers } from '../scheduling/timers.ts';
+import { PROCESS_TIMERS, type Timers } from '../../server/scheduling/timers.ts';
 
 export type PersistEffect = Extract<Effect<never>, { type: 'persist' }>;
 /** The effects that the host performs. The driver handles persists and timers itself. */

@@ -7,7 +7,7 @@ import type { Claim } from '../../consensus/certificate.ts';
 import { type Bytes, equalBytes } from '../../ledger/types/bytes.ts';
 import type { NodeId } from '../../ledger/types/ids.ts';
 import { VALIDATORS_MAX } from '../../ledger/types/validator.ts';
-import type { CallerId } from '../scheduling/caller.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
 import type { Priority, SignatureClaim, Verifier } from '../signatures/verifier.ts';
 
 const SIGNERS_MAX = 2 * VALIDATORS_MAX;

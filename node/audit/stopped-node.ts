@@ -1,9 +1,9 @@
 /** The composition of a stopped node, for commands that read or check its files. */
 
+import { MODULE_APIS } from '../../app/api.ts';
+import { MODULES } from '../../app/rules.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
-import { MODULE_APIS } from '../../modules/api.ts';
-import { MODULES } from '../../modules/rules.ts';
 import type { HomeFiles } from '../home/home.ts';
 import { stateCacheMb } from '../home/resources.ts';
 import { MIB } from '../limits.ts';

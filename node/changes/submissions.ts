@@ -4,9 +4,9 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { transaction } from '../../ledger/types/transaction.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
 import type { ReceiptGuard } from '../intake/receipt-guard.ts';
 import type { Submitter } from '../rpc/ports.ts';
-import type { CallerId } from '../scheduling/caller.ts';
 
 type Submit = Submitter['submit'];
 type Check = (bytes: Bytes, caller: CallerId) => Promise<Fault | null>;

@@ -3,9 +3,9 @@
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
+import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import type { VersionCheck } from '../rpc/module-api.ts';
 import type { StateReader } from '../rpc/ports.ts';
-import type { Scheduler } from '../scheduling/scheduler.ts';
 
 /** A value can have 512 KiB, so a page is small. */
 const PAGE_ENTRIES = 64;

@@ -3,13 +3,13 @@
 import { join } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import type { Fault } from '../../ledger/types/errors.ts';
+import { type Guard, openGuard } from '../../server/auth/guard.ts';
 import { openFilesLimit } from '../../server/open-files.ts';
 import { removeCopies } from '../backup/leftovers.ts';
 import { serviceDirectory } from '../home/directory.ts';
 import { listenFault } from '../home/listen-fault.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
 import { nodeReader, poolReader, submitter } from '../rpc/adapters.ts';
-import { type Guard, openGuard } from '../rpc/auth/guard.ts';
 import { type Server, startServer } from '../rpc/http/server.ts';
 import { watchLag } from '../rpc/lag.ts';
 import { type MethodPorts, methods } from '../rpc/methods/methods.ts';

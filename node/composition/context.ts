@@ -1,6 +1,7 @@
 import type { CoreModule } from '../../consensus/core.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
+import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import type { Home } from '../home/home.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { Log, LogLevel } from '../log/log.ts';
@@ -9,7 +10,6 @@ import type { createRequestFaults } from '../monitoring/request-faults.ts';
 import type { WriteWatch } from '../monitoring/write-watch.ts';
 import type { ModuleApi } from '../rpc/module-api.ts';
 import type { Service } from '../rpc/services.ts';
-import type { Scheduler } from '../scheduling/scheduler.ts';
 
 /** What every part of a node can use. */
 export interface Context extends Pick<Lifecycle, 'onStop' | 'restart' | 'fatal'> {

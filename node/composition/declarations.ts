@@ -1,6 +1,7 @@
 /** The methods of the API without a node behind them, for what describes them or passes them on. */
+
+import { MODULE_APIS } from '../../app/api.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
-import { MODULE_APIS } from '../../modules/api.ts';
 import type { Method } from '../rpc/method.ts';
 import { type MethodPorts, methods } from '../rpc/methods/methods.ts';
 import type { ModuleApi, ModuleMethodPorts } from '../rpc/module-api.ts';

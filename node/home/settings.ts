@@ -6,10 +6,10 @@
 
 import { isIP, isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
+import { MODULE_SETTINGS, type ModuleSettings } from '../../app/settings.ts';
 import { durationMs } from '../../client/text/duration.ts';
 import { keyTypeOf, parsePublicKey } from '../../ledger/crypto/keys.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
-import { MODULE_SETTINGS, type ModuleSettings } from '../../modules/settings.ts';
 import { type Endpoint, endpointText, isLoopback, parseEndpoint } from '../../server/endpoint.ts';
 
 export interface Setting<T> {

@@ -4,8 +4,8 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { DecodeError } from '../../ledger/types/codec.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
-import type { LedgerRefusal } from '../errors.ts';
-import type { CallerId } from '../scheduling/caller.ts';
+import type { LedgerRefusal } from '../../server/errors.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
 import type { Bottleneck } from './bottleneck.ts';
 
 export interface ClientSource {

@@ -1,6 +1,6 @@
 /** What keeps a node from accepting more transactions. Clients see it as `data.bottleneck`, operators as a label. */
 import type { Fault } from '../../ledger/types/errors.ts';
-import { fault } from '../errors.ts';
+import { fault } from '../../server/errors.ts';
 
 /** When a client that was refused with BUSY should retry. */
 const RETRY_MS = 250;

@@ -14,8 +14,8 @@ import {
   type TransactionBody,
   transaction,
 } from '../../ledger/types/transaction.ts';
-import type { CallerId } from '../scheduling/caller.ts';
-import { Quota } from '../scheduling/quota.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
+import { Quota } from '../../server/scheduling/quota.ts';
 import type { Verifier } from '../signatures/verifier.ts';
 import type { Decision, Source } from './batch.ts';
 import type { Bottleneck } from './bottleneck.ts';

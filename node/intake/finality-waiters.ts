@@ -6,8 +6,8 @@
 import type { Height, TransactionId } from '../../ledger/types/ids.ts';
 import type { FinalReceipt, Receipt } from '../../ledger/types/receipt.ts';
 import { onAbort } from '../../ledger/types/support/on-abort.ts';
-import type { CallerId } from '../scheduling/caller.ts';
-import { Quota } from '../scheduling/quota.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
+import { Quota } from '../../server/scheduling/quota.ts';
 
 /** `timeout`: not final yet. `busy`: too many calls wait already. */
 type AnswerOf<A> = A | 'timeout' | 'busy';

@@ -18,7 +18,7 @@ import type { Fault } from '../../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
 import type { FinalReceipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
-import { fault, type LedgerRefusal, refusalFault } from '../errors.ts';
+import { fault, type LedgerRefusal, refusalFault } from '../../server/errors.ts';
 import { createPageLimiter, duplicateFault, formatTimestamp } from '../json.ts';
 
 export type Admission =

@@ -5,9 +5,9 @@
  */
 import type { Millis } from '../../ledger/types/ids.ts';
 import { totalSize } from '../../ledger/types/transaction.ts';
-import type { CallerId } from '../scheduling/caller.ts';
-import { type Entry, FairQueue } from '../scheduling/fair-queue.ts';
-import { Quota } from '../scheduling/quota.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
+import { type Entry, FairQueue } from '../../server/scheduling/fair-queue.ts';
+import { Quota } from '../../server/scheduling/quota.ts';
 
 /**
  * How long a request waits for capacity. The rest of it is refused then. Time for the window of a new connection

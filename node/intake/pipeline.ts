@@ -18,7 +18,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { encodeTransaction, type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
-import type { Scheduler } from '../scheduling/scheduler.ts';
+import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import { type Verification, verifyTransactions } from '../signatures/client-signatures.ts';
 import type { SignatureVerdict, Verifier } from '../signatures/verifier.ts';
 import { BATCH_SLICE, type Candidate, type Decision, type Entry, type Source, undecided } from './batch.ts';

@@ -8,7 +8,7 @@
 
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { summaryOf } from '../../ledger/types/transaction.ts';
-import type { CallerId } from '../scheduling/caller.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
 import type { Verifier } from '../signatures/verifier.ts';
 import { decodeBatch, type Entry } from './batch.ts';
 import type { Capacity } from './capacity.ts';

@@ -9,10 +9,10 @@ import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { type Millis, millis, type NodeId } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
+import { PROCESS_TIMERS, type Timers } from '../../server/scheduling/timers.ts';
 import type { ClockReading, NetworkClock } from '../clock.ts';
 import type { Network } from '../network/network.ts';
 import type { Peer } from '../network/ports.ts';
-import { PROCESS_TIMERS, type Timers } from '../scheduling/timers.ts';
 import { askOnce } from '../sync/client.ts';
 
 /**

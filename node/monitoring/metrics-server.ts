@@ -4,16 +4,16 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fault } from '../../ledger/types/errors.ts';
+import { bearerToken, challengeOf } from '../../server/auth/bearer.ts';
+import { isBeyondLoopback } from '../../server/auth/exposure.ts';
+import { type Guard, NO_GUARD } from '../../server/auth/guard.ts';
+import { scopeFault } from '../../server/auth/scopes.ts';
 import { type Endpoint, endpointText } from '../../server/endpoint.ts';
-import { httpStatus } from '../errors.ts';
+import { httpStatus } from '../../server/errors.ts';
+import { checkOrigin, createPlainServer, discardBody, isPipelined } from '../../server/http/plain-server.ts';
+import { callerOf } from '../../server/scheduling/caller.ts';
+import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import { listenFault } from '../home/listen-fault.ts';
-import { bearerToken, challengeOf } from '../rpc/auth/bearer.ts';
-import { isBeyondLoopback } from '../rpc/auth/exposure.ts';
-import { type Guard, NO_GUARD } from '../rpc/auth/guard.ts';
-import { scopeFault } from '../rpc/auth/scopes.ts';
-import { checkOrigin, createPlainServer, discardBody, isPipelined } from '../rpc/http/plain-server.ts';
-import { callerOf } from '../scheduling/caller.ts';
-import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { Metrics } from './metrics.ts';
 
 export interface MetricsServer {

@@ -2,9 +2,9 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
+import type { QuotaLimit } from '../../server/http/quota.ts';
 import type { BlockTimes } from '../agreement/ports.ts';
 import { UNREADY_CODES } from '../agreement/readiness.ts';
-import type { QuotaLimit } from '../rpc/http/quota.ts';
 import type { ConnectionLimit } from '../rpc/ports.ts';
 import { createBudgetWatch } from './budget-watch.ts';
 import { METRICS, type MeasuredParts, type MetricName, SECONDS } from './metric-definitions.ts';

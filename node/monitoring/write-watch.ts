@@ -3,8 +3,8 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import type { FaultError } from '../../ledger/types/errors.ts';
+import { isDatabaseFault } from '../../server/errors.ts';
 import type { Unwritable } from '../agreement/readiness.ts';
-import { isDatabaseFault } from '../errors.ts';
 import { isServiceDirectory } from '../home/directory.ts';
 import { diskFault, isDamage } from '../home/disk-faults.ts';
 import { type DiskSpace, diskSpace } from '../home/resources.ts';

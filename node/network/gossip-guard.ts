@@ -2,9 +2,9 @@
 import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
+import { TokenBucket } from '../../server/scheduling/limiter.ts';
+import { Quota } from '../../server/scheduling/quota.ts';
 import { GOSSIP_MESSAGE_BYTES_MAX } from '../limits.ts';
-import { TokenBucket } from '../scheduling/limiter.ts';
-import { Quota } from '../scheduling/quota.ts';
 import type { Verdict } from './transport.ts';
 
 /** New messages per second from one peer, and the burst. Each costs 0.4 ms. A peer above it is disconnected. */

@@ -2,7 +2,7 @@
 
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { NodeId, PublicKey } from '../../ledger/types/ids.ts';
-import { Limiter } from '../scheduling/limiter.ts';
+import { Limiter } from '../../server/scheduling/limiter.ts';
 import type { Gossip, GossipHandler, Topic } from './gossip.ts';
 import { DIRECT_RATE } from './message-throttle.ts';
 import type { Connector } from './peers/connector.ts';

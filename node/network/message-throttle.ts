@@ -5,7 +5,7 @@
  */
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import { type Rate, TokenBucket } from '../scheduling/limiter.ts';
+import { type Rate, TokenBucket } from '../../server/scheduling/limiter.ts';
 import type { Stream } from './transport.ts';
 
 /**

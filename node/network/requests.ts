@@ -5,6 +5,7 @@
 import { withTimeout } from '../../client/rpc/timer.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { err, ok, type Result } from '../../ledger/types/errors.ts';
+import { Quota } from '../../server/scheduling/quota.ts';
 import {
   NETWORK_MESSAGE_BYTES_MAX,
   REQUESTS_MAX,
@@ -13,7 +14,6 @@ import {
   STREAM_WINDOW_BYTES_MAX,
   SYNC_RANGE_BLOCKS_MAX,
 } from '../limits.ts';
-import { Quota } from '../scheduling/quota.ts';
 import { createFrameReader, encodeFrames } from './framing.ts';
 import type { SendWindow } from './send-window.ts';
 import type { Connection, Stream } from './transport.ts';

@@ -4,7 +4,7 @@
  * whatever they do not count (docs/decisions/fairness.md).
  */
 import type { Millis } from '../../ledger/types/ids.ts';
-import { TokenBucket, WAIT_MS_MIN } from '../scheduling/limiter.ts';
+import { TokenBucket, WAIT_MS_MIN } from '../../server/scheduling/limiter.ts';
 
 /**
  * Fractions of all time: the spare, what the other validators divide equally, and what each and all other groups have.

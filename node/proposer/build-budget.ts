@@ -11,8 +11,8 @@ import type { Height, MemberId, Millis, NodeId } from '../../ledger/types/ids.ts
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { summaryOf } from '../../ledger/types/transaction.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
+import { withTimeLimit } from '../../server/scheduling/scheduler.ts';
 import type { Peer } from '../network/ports.ts';
-import { withTimeLimit } from '../scheduling/scheduler.ts';
 import type { SelectionRule } from './selection.ts';
 
 /** The budget among validators that are close to each other, and at first. */

@@ -15,8 +15,8 @@ import type { Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
+import { fault } from '../../server/errors.ts';
 import { nextBlockTime } from '../clock.ts';
-import { fault } from '../errors.ts';
 import type { ReceiptGuard } from '../intake/receipt-guard.ts';
 
 const KIND = /staking\.(bond|unbond|slash)|members\.(removeNode|moveAccount)/;

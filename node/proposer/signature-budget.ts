@@ -6,7 +6,7 @@ import type { Params } from '../../consensus/core.ts';
 import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
-import { Quota } from '../scheduling/quota.ts';
+import { Quota } from '../../server/scheduling/quota.ts';
 import { canTrustMembers } from '../signatures/client-signatures.ts';
 import type { SelectionRule } from './selection.ts';
 

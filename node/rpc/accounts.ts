@@ -8,9 +8,19 @@ import { memberExists } from '../../ledger/system/members/member.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { isMemberId, type MemberId } from '../../ledger/types/ids.ts';
-import { fault } from '../errors.ts';
+import { fault } from '../../server/errors.ts';
+import {
+  annotated,
+  countNumber,
+  keyText,
+  named,
+  note,
+  nullable,
+  oneOf,
+  text,
+  type ValueOf,
+} from '../../server/schemas.ts';
 import type { StateVersion } from './ports.ts';
-import { annotated, countNumber, keyText, named, note, nullable, oneOf, text, type ValueOf } from './schemas.ts';
 
 export const memberIdText = annotated(
   text('a member id: 1 to 32 of a-z 0-9 -, beginning with a letter', /^[a-z][a-z0-9-]{0,31}$/),

@@ -1,7 +1,7 @@
 import type { Fault } from '../../ledger/types/errors.ts';
-import type { CallerId } from '../scheduling/caller.ts';
-import type { Scheduler } from '../scheduling/scheduler.ts';
-import type { Scope } from './auth/scopes.ts';
+import type { Scope } from '../../server/auth/scopes.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
+import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import type { Subscriptions } from './subscriptions/subscriber.ts';
 
 /** What a handler can use of the call that it answers. */

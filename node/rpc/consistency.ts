@@ -2,13 +2,13 @@
 import * as v from 'valibot';
 import { CONSISTENCIES, readsLedger, staysTrue, subjectOf } from '../../client/rpc/consistency.ts';
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
-import { cancelled, fault } from '../errors.ts';
+import { scopeFault } from '../../server/auth/scopes.ts';
+import { cancelled, fault } from '../../server/errors.ts';
+import { note, oneOf } from '../../server/schemas.ts';
 import { RETRY_MS, type ReadIndex } from '../read-index/read-index.ts';
-import { scopeFault } from './auth/scopes.ts';
 import type { Lag } from './lag.ts';
 import type { CallContext, Method, Params } from './method.ts';
 import type { Awaitable, ChainReader } from './ports.ts';
-import { note, oneOf } from './schemas.ts';
 import { resumeCall } from './work.ts';
 
 /** A method declares it itself if its handler needs the value, or if other parameters follow it. */

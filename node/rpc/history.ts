@@ -4,16 +4,16 @@ import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import { parseTime } from '../../ledger/types/timestamp.ts';
-import { cancelled, type ErrorCode, fault, invalidValue, notFinalYet } from '../errors.ts';
+import { cancelled, type ErrorCode, fault, invalidValue, notFinalYet } from '../../server/errors.ts';
+import type { Requester } from '../../server/scheduling/scheduler.ts';
+import { anyTimeText, extended, heightNumber, note, showing } from '../../server/schemas.ts';
 import { createPageLimiter } from '../json.ts';
-import type { Requester } from '../scheduling/scheduler.ts';
 import { prunedState } from '../state/past-versions.ts';
 import type { TransactionPosition } from '../storage/block-store.ts';
 import type { HistoryId } from '../storage/indexes/transaction-names.ts';
 import type { CallContext } from './method.ts';
 import { encodeCursor, numericCursor, type Page, pageObject, pageParams } from './pagination.ts';
 import type { ChainReader, RecordedTransaction, StateReader, StateVersion } from './ports.ts';
-import { anyTimeText, extended, heightNumber, note, showing } from './schemas.ts';
 
 /**
  * Reads the state at the height `wanted`, or the newest one by default. Returns NOT_FINAL_YET or PRUNED if this node

@@ -11,9 +11,9 @@ import { holdsReceipt, RESPONSE_BYTES_MAX, resultBytesMax } from '../../client/r
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { HASHED_LENGTH_MAX } from '../../ledger/types/json.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
-import { cancelled, ERRORS, errorText, fault, publicFault, responseBacklogFull } from '../errors.ts';
-import { createGroup, createTurnBudget, type Slices } from '../scheduling/scheduler.ts';
-import { scopeFault } from './auth/scopes.ts';
+import { scopeFault } from '../../server/auth/scopes.ts';
+import { cancelled, ERRORS, errorText, fault, publicFault, responseBacklogFull } from '../../server/errors.ts';
+import { createGroup, createTurnBudget, type Slices } from '../../server/scheduling/scheduler.ts';
 import { type CallContext, LARGE_BYTES, LARGE_REQUEST_BYTES, type Method, type Params, VALUE_BYTES } from './method.ts';
 import type { Reporter } from './ports.ts';
 

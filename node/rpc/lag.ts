@@ -1,7 +1,7 @@
 /** Finds out whether this node knows that its state may be old. Unless it was paused, it asks nobody. */
 import type { Fault } from '../../ledger/types/errors.ts';
+import { fault } from '../../server/errors.ts';
 import { PAUSED, type UnreadyReason } from '../agreement/readiness.ts';
-import { fault } from '../errors.ts';
 import type { Pauses } from '../read-index/pause-watch.ts';
 import type { CallContext } from './call-context.ts';
 import type { ChainReader, NodeReader } from './ports.ts';

@@ -11,11 +11,11 @@ import { assert } from '../../ledger/types/assert.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
-import { fault, KNOWN_ERRORS } from '../errors.ts';
-import { type Scope, scopeFault } from './auth/scopes.ts';
+import { type Scope, scopeFault } from '../../server/auth/scopes.ts';
+import { fault, KNOWN_ERRORS } from '../../server/errors.ts';
+import type { ValueOf } from '../../server/schemas.ts';
 import type { CallContext } from './call-context.ts';
 import type { Awaitable } from './ports.ts';
-import type { ValueOf } from './schemas.ts';
 import { runInTurn, runWork, type WorkClass } from './work.ts';
 
 /** Responses of at least this size count against the quota of {@link CallContext.tryReserve}. */

@@ -1,5 +1,5 @@
 /**
- * What a module adds to a node. Each module declares it in `modules/<name>/api`, and `modules/api.ts` lists them. No
+ * What a module adds to a node. Each module declares it in `modules/<name>/api`, and `app/api.ts` lists them. No
  * other file of the node knows which modules there are.
  */
 

@@ -7,12 +7,12 @@ import * as v from 'valibot';
 import { type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
+import type { Waiter } from '../../server/scheduling/scheduler.ts';
+import { annotated, integer, nullable, showing, text } from '../../server/schemas.ts';
 import { createPageLimiter } from '../json.ts';
-import type { Waiter } from '../scheduling/scheduler.ts';
 import type { StateEntry } from '../storage/state-values.ts';
 import type { CallContext } from './method.ts';
 import type { StateReader, StateVersion } from './ports.ts';
-import { annotated, integer, nullable, showing, text } from './schemas.ts';
 import { runInTurn } from './work.ts';
 
 const PAGE_ITEMS_DEFAULT = 50;

@@ -16,13 +16,14 @@ import type { BlockId, ChainId, Hash, Height, Millis, PublicKey, TransactionId }
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import type { SuccessionSummary } from '../../ledger/types/succession.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
+import type { QuotaLimit } from '../../server/http/quota.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
+import type { Requester, Waiter } from '../../server/scheduling/scheduler.ts';
 import type { UnreadyReason } from '../agreement/readiness.ts';
 import type { FinalityWaiters } from '../intake/finality-waiters.ts';
 import type { Intake } from '../intake/intake.ts';
 import type { Admission } from '../intake/outcomes.ts';
 import type { MemberRecord } from '../membership/membership.ts';
-import type { CallerId } from '../scheduling/caller.ts';
-import type { Requester, Waiter } from '../scheduling/scheduler.ts';
 import type { Standby } from '../standby/standby.ts';
 import type { OrderedReader, StateIndex } from '../state/ordered/state-index.ts';
 import type { PastVersions } from '../state/past-versions.ts';
@@ -31,7 +32,6 @@ import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-inde
 import type { FindNonEmpty } from '../storage/indexes/non-empty-blocks.ts';
 import type { LazyList } from '../storage/lazy-list.ts';
 import type { StateEntry } from '../storage/state-values.ts';
-import type { QuotaLimit } from './http/quota.ts';
 
 export type { LazyList, OrderedReader, StateEntry };
 

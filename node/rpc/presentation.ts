@@ -13,8 +13,14 @@ import type { Header } from '../../ledger/types/header.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { mapLeaves, type Shape, shapeOf } from '../../ledger/types/shape.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
+import type {
+  certificateObject,
+  headerObject,
+  operationObject,
+  transactionObject,
+  ValueOf,
+} from '../../server/schemas.ts';
 import { formatTimestamp, toBase64 } from '../json.ts';
-import type { certificateObject, headerObject, operationObject, transactionObject, ValueOf } from './schemas.ts';
 
 export function presentHeader(header: Header): ValueOf<typeof headerObject> {
   return {

@@ -5,12 +5,12 @@ import { type Bytes, concatBytes, equalBytes } from '../../ledger/types/bytes.ts
 import { encode, text } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
+import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import { serviceDirectory } from '../home/directory.ts';
 import type { Home } from '../home/home.ts';
 import type { ReceiptGuard } from '../intake/receipt-guard.ts';
 import type { Network } from '../network/network.ts';
 import type { RequestFailure } from '../network/requests.ts';
-import type { Scheduler } from '../scheduling/scheduler.ts';
 import type { ChainReader, Reporter, StateReader } from './ports.ts';
 
 export interface Service {

@@ -1,11 +1,11 @@
 /**
- * Runs a part of a call as work of a class (`node/scheduling/work.ts`). For handlers that cannot declare `work`,
+ * Runs a part of a call as work of a class (`server/scheduling/work.ts`). For handlers that cannot declare `work`,
  * because they refuse or answer some requests without waiting for a permit.
  */
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
-import { cancelled } from '../errors.ts';
-import type { WorkClass } from '../scheduling/work.ts';
+import { cancelled } from '../../server/errors.ts';
+import type { WorkClass } from '../../server/scheduling/work.ts';
 import type { CallContext } from './call-context.ts';
 
 export type { WorkClass };

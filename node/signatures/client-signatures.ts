@@ -15,7 +15,7 @@ import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { PublicKey, TransactionId } from '../../ledger/types/ids.ts';
 import { retainHiddenClass } from '../../ledger/types/support/hidden-class.ts';
 import { type IdentifiedTransaction, type KeySignature, summaryOf } from '../../ledger/types/transaction.ts';
-import type { CallerId } from '../scheduling/caller.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
 import { recoveryClaim } from './claims.ts';
 import type { Priority, SignatureClaim, SignatureVerdict, Verifier } from './verifier.ts';
 

@@ -4,7 +4,7 @@
  * was made as RFC 8032 says.
  */
 import type { Millis } from '../../ledger/types/ids.ts';
-import type { CallerId } from '../scheduling/caller.ts';
+import type { CallerId } from '../../server/scheduling/caller.ts';
 
 export const SUSPECTED_MS = 2_000;
 

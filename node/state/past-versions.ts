@@ -5,7 +5,7 @@ import { assert } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { fault } from '../errors.ts';
+import { fault } from '../../server/errors.ts';
 import type { PastReader } from '../storage/store.ts';
 import type { StateVersions } from './state-versions.ts';
 

@@ -10,7 +10,7 @@ import { type Tree, withWrites } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
-import type { Requester, Scheduler } from '../scheduling/scheduler.ts';
+import type { Requester, Scheduler } from '../../server/scheduling/scheduler.ts';
 import { UNDO_BLOCKS } from '../storage/level/level.ts';
 import type { StateValues } from '../storage/state-values.ts';
 import type { Store } from '../storage/store.ts';

@@ -13,7 +13,7 @@ import type { Certificate, CertificateRule } from '../../ledger/types/certificat
 import { FaultError } from '../../ledger/types/errors.ts';
 import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
-import { runInSlices, type Scheduler } from '../scheduling/scheduler.ts';
+import { runInSlices, type Scheduler } from '../../server/scheduling/scheduler.ts';
 import type { CertifiedBlock } from './messages.ts';
 import type { ApplyVerdict } from './state.ts';
 

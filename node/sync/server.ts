@@ -7,8 +7,8 @@ import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
 import { type BlockId, type Height, height as heightCodec, type Millis, millis } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
+import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import { SNAPSHOT_HEADERS_PER_FRAME, SYNC_RANGE_BYTES, SYNC_RANGE_BYTES_MAX, SYNC_RANGE_MS } from '../limits.ts';
-import type { Scheduler } from '../scheduling/scheduler.ts';
 import {
   blockTransactions,
   certifiedBlockBytes,

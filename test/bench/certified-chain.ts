@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { publicKeyOf, sign } from '#crypto';
+import { MODULES } from '../../app/rules.ts';
 import { sourceOf } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
 import { compareText } from '../../ledger/types/bytes.ts';
@@ -9,7 +10,6 @@ import { BYZANTINE_COMMIT, type Certificate, votePayload } from '../../ledger/ty
 import type { IdentifiedHeader } from '../../ledger/types/header.ts';
 import type { Height, Millis } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { withStore } from '../../node/audit/stopped-node.ts';
 import { loadHome } from '../../node/home/home.ts';
 import { resumeChain } from '../../node/state/resume.ts';

@@ -1,10 +1,10 @@
 /** Callers that each make a payment under a name of its own and wait for it: through the gateway, and with the library. */
 import { dirname } from 'node:path';
+import { sendOperations } from '../../client/idempotency/send.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
-import { sendOperations } from '../../modules/kv/client/send.ts';
 import { payment, planFor, startGateway, tokenFor } from '../gateways/http/e2e/gateway.ts';
 import { TOKEN } from '../support/funded-network.ts';
 import { startBenchNetwork } from './bench-network.ts';

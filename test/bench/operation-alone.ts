@@ -3,12 +3,12 @@ import { createTransactionBody, signTransaction } from '../../client/transaction
 import { BlockExecution } from '../../ledger/execute.ts';
 import { genesisBlock } from '../../ledger/genesis/block.ts';
 import { rulesOf } from '../../ledger/genesis/genesis.ts';
+import { kv } from '../../ledger/system/kv/module.ts';
 import { members } from '../../ledger/system/members/module.ts';
 import { tokens } from '../../ledger/system/tokens/module.ts';
 import { validators } from '../../ledger/system/validators/module.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { LoadedModule } from '../../modules/installed/realm/load.ts';
-import { kv } from '../../modules/kv/rules/module.ts';
 import type { BenchNetwork } from './bench-network.ts';
 import { assertSucceeded, VALID_MS } from './load.ts';
 import { percentile } from './result.ts';

@@ -1,8 +1,8 @@
 /** Signs puts of new keys, the usual load for key-value stores, to compare with the same load on etcd. */
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
+import { type Put, put } from '../../ledger/system/kv/put.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import { encodeTransaction, type Operation } from '../../ledger/types/transaction.ts';
-import { type Put, put } from '../../modules/kv/rules/put.ts';
 import type { Sender } from '../support/funded-network.ts';
 import { VALID_MS } from './load.ts';
 import { type PackedTransactions, pack } from './packed-transactions.ts';

@@ -1,12 +1,13 @@
 /** Measures the ledger's work to replay blocks, in this process, without network and disk writes. */
+
+import { MODULE_APIS } from '../../app/api.ts';
+import { MODULES } from '../../app/rules.ts';
 import { engines } from '../../consensus/registry.ts';
 import { createChain } from '../../ledger/chain.ts';
 import { genesisBlock } from '../../ledger/genesis/block.ts';
 import { type Genesis, genesisId, rulesOf } from '../../ledger/genesis/genesis.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { runToCompletion } from '../../ledger/types/support/coroutine.ts';
-import { MODULE_APIS } from '../../modules/api.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { loadHome } from '../../node/home/home.ts';
 import { indexesOf } from '../../node/rpc/module-api.ts';
 import { openStore } from '../../node/storage/store.ts';

@@ -4,6 +4,7 @@
  * refer to the current state.
  */
 import { publicKeyOf } from '#crypto';
+import { MODULES } from '../../app/rules.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import type { Message } from '../../consensus/bft/messages.ts';
 import { pbft } from '../../consensus/pbft/core.ts';
@@ -21,7 +22,6 @@ import { decode, encode } from '../../ledger/types/codec.ts';
 import { compactBlock } from '../../ledger/types/compact-block.ts';
 import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, leavesOf } from '../../ledger/types/transaction.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { createEnvelopes, type Envelopes } from '../../node/agreement/envelope.ts';
 import { PROTOCOL_VERSION, validatorBinding } from '../../node/network/hello.ts';
 import { createNetwork, type Network } from '../../node/network/network.ts';

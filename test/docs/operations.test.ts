@@ -3,18 +3,18 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { findOperation, MODULES } from '../../app/rules.ts';
 import { operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { operationsByKind } from '../../ledger/module/module.ts';
+import { put } from '../../ledger/system/kv/put.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { toHex, utf8 } from '../../ledger/types/bytes.ts';
 import { type Codec, decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import type { ChainId, TransactionId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
-import { put } from '../../modules/kv/rules/put.ts';
-import { findOperation, MODULES } from '../../modules/rules.ts';
 import { presentTransaction, presentValue } from '../../node/rpc/presentation.ts';
 import { WORDS } from '../unit/explorer/operation-words.ts';
 

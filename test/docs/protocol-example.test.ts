@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { publicKeyOf, sha256Hex, sign } from '#crypto';
+import { MODULES } from '../../app/rules.ts';
 import { operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { buildBlock, sourceOf } from '../../ledger/build.ts';
 import { transactionSigningBytes } from '../../ledger/crypto/ids.ts';
@@ -25,7 +26,6 @@ import { receipt as receiptCodec } from '../../ledger/types/receipt.ts';
 import { runToCompletion } from '../../ledger/types/support/coroutine.ts';
 import { encodeTransaction, leafOf, signatures, transactionBody } from '../../ledger/types/transaction.ts';
 import { validatorSet } from '../../ledger/types/validator.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { proveTransaction } from '../unit/ledger/proof/transaction-proof.ts';
 
 const document = readFileSync(join(import.meta.dirname, '../../docs/protocol/example.md'), 'utf8');

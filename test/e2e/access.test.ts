@@ -68,7 +68,7 @@ test('an operator turns tokens on, issues and revokes them, and runs a gateway w
   const child = spawn(process.execPath, [PROGRAM, ...gateway, '--auth-home', own]);
   onTestFinished(() => void child.kill('SIGKILL'));
   const capture = JSON.parse(String((await once(child.stdout, 'data'))[0])).url;
-  const body = readFileSync(join(import.meta.dirname, '../../cli/demo/events/01-orchard-harvest.jsonld'));
+  const body = readFileSync(join(import.meta.dirname, '../../app/demo/events/01-orchard-harvest.jsonld'));
   const headers = (token: string) => ({ 'content-type': 'application/json', authorization: `Bearer ${token}` });
   const send = (token: string) => fetch(capture, { method: 'POST', headers: headers(token), body });
   const sender = await issue(own, 'read,submit');

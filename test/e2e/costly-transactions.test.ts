@@ -1,9 +1,9 @@
 /** One member sends what would stall or fill a network, and another keeps paying. */
 import { expect, it } from 'vitest';
-import { startTestNetwork } from '../../client/testing.ts';
+import { startTestNetwork } from '../../app/testing.ts';
+import { sendOperations } from '../../client/idempotency/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
-import { sendOperations } from '../../modules/kv/client/send.ts';
 import { capture } from '../../modules/supply/rules/capture.ts';
 import { declared, inspect, receive, transform } from '../modules/supply/rules/event-builders.ts';
 import { GS1_CONTEXT } from '../modules/supply/rules/harness.ts';

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { choosePorts, type NodePorts } from '../../cli/network/ports.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { parseConfig } from '../../node/home/config.ts';
-import { exposureFault } from '../../node/rpc/auth/exposure.ts';
+import { exposureFault } from '../../server/auth/exposure.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { WAIT_TIMEOUT_MS } from '../support/timeouts.ts';
 import { eventually } from '../support/wait-until.ts';

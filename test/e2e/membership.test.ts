@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { loadConfig } from '../../node/home/config.ts';
-import { VERSION } from '../../node/version.ts';
+import { VERSION } from '../../server/version.ts';
 import { eventually } from '../support/wait-until.ts';
 import { runCommand } from './command-line.ts';
 import { callNode, kill, start, startTestNetwork, type TestNode } from './network.ts';

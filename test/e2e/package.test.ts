@@ -68,7 +68,7 @@ describe('the installed package', () => {
       expect.arrayContaining(['README.md', 'LICENSE', 'docs/protocol/README.md', 'cli/quorate.js']),
     );
     expect(names.filter(each => each.endsWith('.jsonld'))).toHaveLength(
-      globSync('cli/demo/events/*.jsonld', { cwd: ROOT }).length,
+      globSync('app/demo/events/*.jsonld', { cwd: ROOT }).length,
     );
     expect(names.filter(each => /\.ts$/.test(each) && !each.endsWith('.d.ts'))).toEqual([]);
     expect(names.filter(each => /^test\/.*[jt]s$|tsconfig|biome|vitest/.test(each))).toEqual([]);

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
+import { put } from '../../ledger/system/kv/put.ts';
 import { proposeParameters } from '../../ledger/system/validators/propose-parameters.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
-import { put } from '../../modules/kv/rules/put.ts';
 import { createVoters } from '../support/voters.ts';
 import { createTestNetwork, expectSameChain, start, type TestNode, waitPastHeight } from './network.ts';
 

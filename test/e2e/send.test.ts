@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { sendOperations } from '../../client/idempotency/send.ts';
 import { followAccount } from '../../client/reading/account-stream.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
-import { sendOperations } from '../../modules/kv/client/send.ts';
 import { type Sender, TOKEN } from '../support/funded-network.ts';
 import { startTestNetwork } from './network.ts';
 

@@ -29,7 +29,7 @@ const untilEnded = (networks: string) => waitUntil(() => spawnSync('pgrep', ['-f
 function runScript(code: string): { readonly output: string; readonly networks: string } {
   const networks = temporaryDirectory();
   onTestFinished(async () => void (await untilEnded(networks)));
-  const script = `import { startTestNetwork } from ${JSON.stringify(join(ROOT, 'client/testing.ts'))};\n${code}`;
+  const script = `import { startTestNetwork } from ${JSON.stringify(join(ROOT, 'app/testing.ts'))};\n${code}`;
   const env = { ...process.env, TMPDIR: networks };
   const { stdout } = spawnSync(process.execPath, ['--input-type=module', '--eval', script], { encoding: 'utf8', env });
   return { output: stdout, networks };

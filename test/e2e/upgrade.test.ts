@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { openWallet } from '../../cli/wallet/store.ts';
+import { sendOperations } from '../../client/idempotency/send.ts';
 import { rpcClient } from '../../client/rpc/rpc.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
-import { sendOperations } from '../../modules/kv/client/send.ts';
-import { check } from '../../modules/kv/rules/check.ts';
-import { ABSENT } from '../../modules/kv/rules/key-value.ts';
+import { check } from '../../ledger/system/kv/check.ts';
+import { ABSENT } from '../../ledger/system/kv/key-value.ts';
 import { eventually } from '../support/wait-until.ts';
 import { runCommand, startUserNetwork, type UserNetwork } from './command-line.ts';
 import { isHealthy } from './network.ts';
@@ -47,7 +47,7 @@ beforeAll(async () => {
     cpSync(join(ROOT, each), join(nextRelease, each), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(nextRelease, 'node_modules'));
   change('ledger/rules-version.ts', `RULES_VERSION_MAX = ${RULES_VERSION_MAX}`, `RULES_VERSION_MAX = ${NEXT}`);
-  change('modules/kv/rules/module.ts', 'check]', `check, { ...check, kind: 'kv.assert', since: ${NEXT} }]`);
+  change('ledger/system/kv/module.ts', 'check]', `check, { ...check, kind: 'kv.assert', since: ${NEXT} }]`);
   execFileSync(process.execPath, ['scripts/bundle.ts'], { cwd: nextRelease });
 });
 

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { publicKeyOf, sha256, sign } from '#crypto';
+import { findOperation, operationKinds } from '../../app/rules.ts';
 import { genesisOf } from '../../cli/network/plan.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { message as pbftMessage } from '../../consensus/bft/codec.ts';
@@ -29,7 +30,6 @@ import { type ChainId, type Hash, publicKey } from '../../ledger/types/ids.ts';
 import { receipt } from '../../ledger/types/receipt.ts';
 import { encodeTransaction, transaction } from '../../ledger/types/transaction.ts';
 import { validatorSet } from '../../ledger/types/validator.ts';
-import { findOperation, operationKinds } from '../../modules/rules.ts';
 import { readEvent } from '../../modules/supply/rules/epcis/event.ts';
 import { createEnvelopes } from '../../node/agreement/envelope.ts';
 import { transactionBatch } from '../../node/intake/transaction-batches.ts';

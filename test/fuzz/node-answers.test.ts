@@ -1,5 +1,6 @@
 /** Fuzzes the client library with wrong answers of nodes: it may return or throw a fault, but no other error. */
 import { expect, it } from 'vitest';
+import { sendOperations } from '../../client/idempotency/send.ts';
 import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
 import { below, type Rng, rng } from '../../consensus/rng.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
@@ -7,7 +8,6 @@ import { FaultError } from '../../ledger/types/errors.ts';
 import { nextPayment, settleDeal } from '../../modules/deals/client/deal.ts';
 import { dealStatus, dealStatusText, fetchDealView } from '../../modules/deals/client/status.ts';
 import { readDeal } from '../../modules/deals/client/terms.ts';
-import { sendOperations } from '../../modules/kv/client/send.ts';
 import { offerDeal } from '../modules/deals/client/offer.ts';
 import { createLedgerNode } from '../unit/client/ledger-node.ts';
 import { alice, bob, GENESIS_TIME, op, secretKey } from '../unit/ledger/fixtures.ts';

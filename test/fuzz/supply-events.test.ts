@@ -10,12 +10,12 @@ import { STATE_KEY_BYTES_MAX } from '../../ledger/state/overlay.ts';
 import { type Bytes, fromHex, utf8 } from '../../ledger/types/bytes.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
 import { runToCompletion } from '../../ledger/types/support/coroutine.ts';
+import { trace } from '../../modules/supply/queries/connected-trace.ts';
+import { eventsOf } from '../../modules/supply/queries/events.ts';
+import { contentsPage, inbound, inventory } from '../../modules/supply/queries/inventory.ts';
+import { itemOf } from '../../modules/supply/queries/item.ts';
 import { parseId } from '../../modules/supply/rules/epcis/epc-id.ts';
-import { trace } from '../../modules/supply/rules/queries/connected-trace.ts';
-import { eventsOf } from '../../modules/supply/rules/queries/events.ts';
-import { contentsPage, inbound, inventory } from '../../modules/supply/rules/queries/inventory.ts';
-import { itemOf } from '../../modules/supply/rules/queries/item.ts';
-import { recall } from '../../modules/supply/rules/queries/recall.ts';
+import { recall } from '../../modules/supply/rules/recall/recall.ts';
 import {
   commission,
   declared,

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ABSENT, type Condition } from '../../modules/kv/rules/key-value.ts';
+import { ABSENT, type Condition } from '../../ledger/system/kv/key-value.ts';
 import { isLinearizable } from './brute-force.ts';
 import type { History, Operation } from './history.ts';
 import {

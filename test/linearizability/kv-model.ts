@@ -4,9 +4,9 @@
  * result.
  */
 
+import type { Condition } from '../../ledger/system/kv/key-value.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
-import type { Condition } from '../../modules/kv/rules/key-value.ts';
 import { checkLinearizable, type Verdict } from './check.ts';
 import type { History } from './history.ts';
 import type { Model } from './models.ts';

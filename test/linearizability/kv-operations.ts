@@ -1,13 +1,13 @@
 /** Random key-value operations of clients, and their encoding as operations of the ledger. */
 import { below, type Rng } from '../../consensus/rng.ts';
+import { check } from '../../ledger/system/kv/check.ts';
+import { remove } from '../../ledger/system/kv/delete.ts';
+import type { Condition } from '../../ledger/system/kv/key-value.ts';
+import { put } from '../../ledger/system/kv/put.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
-import { check } from '../../modules/kv/rules/check.ts';
-import { remove } from '../../modules/kv/rules/delete.ts';
-import type { Condition } from '../../modules/kv/rules/key-value.ts';
-import { put } from '../../modules/kv/rules/put.ts';
 import type { KvOperation } from './kv-model.ts';
 
 const KEYS = ['a', 'b', 'c'];

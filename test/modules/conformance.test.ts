@@ -3,13 +3,13 @@
  * the latest version.
  */
 import { describe, expect, it } from 'vitest';
+import { MODULES } from '../../app/rules.ts';
 import { BlockExecution } from '../../ledger/execute.ts';
 import { COMMON_REFUSALS, type LedgerModule } from '../../ledger/module/module.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { equalBytes, toHex } from '../../ledger/types/bytes.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';
 import { shapeOf } from '../../ledger/types/shape.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { type Ledger, type RecordedBlock, readRecording, replay, startLedger, transactionOf } from '../rules/step.ts';
 
 const { steps } = readRecording(`version-${RULES_VERSION_MAX}.json.br`);

@@ -9,8 +9,8 @@ const ROOT = join(import.meta.dirname, '../..');
 const SOURCES = 'cli client consensus explorer gateways generate ledger modules node scripts'.split(' ');
 const LISTS = [
   ...globSync('modules/*.ts', { cwd: ROOT }),
-  'client/index.ts',
-  'cli/main.ts',
+  'app/index.ts',
+  'app/main.ts',
   'cli/auth/commands.ts',
   'scripts/bundle.ts',
 ];
@@ -29,7 +29,7 @@ function withoutLines(list: string, folders: readonly string[]): string {
   );
 }
 
-const DEMO = ['cli/demo', 'cli/commands/demo.ts'];
+const DEMO = ['cli/demo', 'app/demo/command.ts'];
 const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', 'gateways/http', ...DEMO];
 
 test.each([

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { loadInterpreter } from '#evm';
+import { MODULES } from '../../app/rules.ts';
 import type { Rules } from '../../ledger/admission.ts';
 import type { BlockState } from '../../ledger/block-state.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
@@ -13,7 +14,6 @@ import { decodeTrusted } from '../../ledger/types/codec.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import type { Successor } from '../../ledger/types/succession.ts';
 import { transaction } from '../../ledger/types/transaction.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { applyTransactions } from '../unit/ledger/fixtures.ts';
 
 await loadInterpreter();

@@ -18,6 +18,7 @@
 import { below, type Rng, rng } from '../../consensus/rng.ts';
 import { ROLES } from '../../ledger/module/operation.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
+import { valueAt } from '../../ledger/system/kv/key-value.ts';
 import { addPrefix } from '../../ledger/system/members/add-prefix.ts';
 import { members } from '../../ledger/system/members/member.ts';
 import { prefixOwner } from '../../ledger/system/members/prefixes.ts';
@@ -31,7 +32,6 @@ import { fromUtf8 } from '../../ledger/types/bytes.ts';
 import type { Height, Millis, TransactionId } from '../../ledger/types/ids.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
-import { valueAt } from '../../modules/kv/rules/key-value.ts';
 import { type History, type Recorder, recorder } from '../linearizability/history.ts';
 import { type KvInput, type KvOutput, readResult, receiptResult } from '../linearizability/kv-model.ts';
 import { anyKey, anyOperations, encodeOperation } from '../linearizability/kv-operations.ts';

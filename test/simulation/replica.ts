@@ -17,7 +17,7 @@ import { createHeldBlocks, type HeldBlocks } from '../../node/agreement/held-blo
 import { configOf } from '../../node/agreement/registered-validators.ts';
 import { UNSOLICITED_HEIGHTS_MAX } from '../../node/limits.ts';
 import { isSameWork, NO_WORK, type Work, workIn } from '../../node/proposer/pending-work.ts';
-import type { Timers } from '../../node/scheduling/timers.ts';
+import type { Timers } from '../../server/scheduling/timers.ts';
 import { recordCoverage } from './checks.ts';
 import { type Clock, durationOf, newClock, readClock } from './clock.ts';
 import { type Clocks, startClocks } from './clock-sync.ts';

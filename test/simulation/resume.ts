@@ -4,6 +4,7 @@
  */
 
 import { loadInterpreter } from '#evm';
+import { MODULES } from '../../app/rules.ts';
 import type { Rules } from '../../ledger/admission.ts';
 import { appendHistory, type BlockState } from '../../ledger/block-state.ts';
 import { type Chain, createChain } from '../../ledger/chain.ts';
@@ -14,7 +15,6 @@ import { rulesOf } from '../../ledger/genesis/genesis.ts';
 import { resumeState, windowStart } from '../../ledger/restore.ts';
 import { treeFrom } from '../../ledger/state/tree.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { MODULES } from '../../modules/rules.ts';
 import { recordCoverage } from './checks.ts';
 import type { Disk } from './disk.ts';
 import type { Replica } from './replica.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { createScheduler, type Scheduler, type Slices } from '../../node/scheduling/scheduler.ts';
+import { createScheduler, type Scheduler, type Slices } from '../../server/scheduling/scheduler.ts';
 
 const schedulers = new Map<string | undefined, Scheduler>();
 

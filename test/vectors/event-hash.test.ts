@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { splitDocument } from '../../modules/supply/rules/epcis/document.ts';
+import { splitDocument } from '../../modules/supply/client/epcis-document.ts';
 import { readEvent } from '../../modules/supply/rules/epcis/event.ts';
 import { hashUri } from '../../modules/supply/rules/epcis/event-hash.ts';
 import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { ok } from '../../ledger/types/errors.ts';
 import { type Dispatcher, respond } from '../../node/rpc/json-rpc.ts';
 import { type Method, method } from '../../node/rpc/method.ts';
-import { createSlices } from '../../node/scheduling/scheduler.ts';
+import { createSlices } from '../../server/scheduling/scheduler.ts';
 import { hasSharedVectors, SHARED_FOLDER, VECTORS } from '../support/shared-vectors.ts';
 import { unlimited } from '../unit/node/rpc/context.ts';
 

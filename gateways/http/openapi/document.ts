@@ -1,7 +1,7 @@
 /** Describes a table of routes as an OpenAPI 3.1 document. */
 import { unwrapOptional } from '../../../node/rpc/method.ts';
 import { exampleOf } from '../../../node/rpc/openrpc/structure.ts';
-import { VERSION } from '../../../node/version.ts';
+import { VERSION } from '../../../server/version.ts';
 import { idempotencyKeyText } from '../server/input.ts';
 import { problemObject } from '../server/problem.ts';
 import type { Route } from '../server/route.ts';

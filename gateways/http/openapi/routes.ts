@@ -7,7 +7,7 @@ import { joinPages } from '../../../client/reading/pages.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import type { Declarations } from '../../../modules/installed/rules/declarations.ts';
-import type { Scope } from '../../../node/rpc/auth/scopes.ts';
+import type { Scope } from '../../../server/auth/scopes.ts';
 import type { Ledger } from '../ledger.ts';
 import type { Answer, Route } from '../server/route.ts';
 import { openApiDocument } from './document.ts';

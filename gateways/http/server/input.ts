@@ -1,10 +1,10 @@
 /** Checks the parameters, the idempotency key and the body of a request by what its route declares. */
 import * as v from 'valibot';
+import { NAME_LENGTH_MAX } from '../../../client/idempotency/name.ts';
 import { pointerTo } from '../../../ledger/module/json.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
-import { NAME_LENGTH_MAX } from '../../../modules/kv/client/idempotency-name.ts';
 import { unwrapOptional } from '../../../node/rpc/method.ts';
-import { showing, text } from '../../../node/rpc/schemas.ts';
+import { showing, text } from '../../../server/schemas.ts';
 import { invalidAt, invalidParameter, Problem } from './problem.ts';
 
 const KEY_FORM = `1 to ${NAME_LENGTH_MAX} printable ASCII characters, without spaces and double quotes`;

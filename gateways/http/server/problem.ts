@@ -4,9 +4,9 @@ import * as v from 'valibot';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
-import { httpStatus } from '../../../node/errors.ts';
-import { challengeOf } from '../../../node/rpc/auth/bearer.ts';
-import { countNumber, finalReceiptObject, named, note, showing, textLike } from '../../../node/rpc/schemas.ts';
+import { challengeOf } from '../../../server/auth/bearer.ts';
+import { httpStatus } from '../../../server/errors.ts';
+import { countNumber, finalReceiptObject, named, note, showing, textLike } from '../../../server/schemas.ts';
 
 export const problemObject = named(
   'Problem',

@@ -2,7 +2,7 @@
 
 import type * as v from 'valibot';
 import type { Declarations } from '../../../modules/installed/rules/declarations.ts';
-import type { Scope } from '../../../node/rpc/auth/scopes.ts';
+import type { Scope } from '../../../server/auth/scopes.ts';
 
 export interface Call<P = Record<string, unknown>, B = unknown> {
   /** Of the path and the query. They are checked, but have no defaults. */

@@ -6,11 +6,11 @@ import { type Access, admit, originFault } from '../../../cli/gateway/access.ts'
 import { receiveBody } from '../../../cli/gateway/body.ts';
 import { createGatewayApp, listenAt, type RunningGateway } from '../../../cli/gateway/server.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { fault } from '../../../node/errors.ts';
-import { isKindScope, kindFault, type Scope, scopeFault } from '../../../node/rpc/auth/scopes.ts';
-import { createScheduler, discardBody, isPipelined } from '../../../node/rpc/http/plain-server.ts';
-import { createQuotas, type Quota, type QuotaOptions } from '../../../node/rpc/http/quota.ts';
-import { JSON_HEADERS } from '../../../node/rpc/http/response.ts';
+import { isKindScope, kindFault, type Scope, scopeFault } from '../../../server/auth/scopes.ts';
+import { fault } from '../../../server/errors.ts';
+import { createScheduler, discardBody, isPipelined } from '../../../server/http/plain-server.ts';
+import { createQuotas, type Quota, type QuotaOptions } from '../../../server/http/quota.ts';
+import { JSON_HEADERS } from '../../../server/http/response.ts';
 import { EVENT_STREAM, positionMessage, problemMessage } from './event-stream.ts';
 import { checked, parseIdempotencyKey, parseParams } from './input.ts';
 import { parseBody } from './json-body.ts';

@@ -8,7 +8,7 @@ import { isJsonRecord } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { fault } from '../../../node/errors.ts';
+import { fault } from '../../../server/errors.ts';
 import type { Ledger } from '../ledger.ts';
 import { invalidAt, type Problem, refusal } from '../server/problem.ts';
 import { encodeDeclared } from './payload.ts';

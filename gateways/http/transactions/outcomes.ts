@@ -3,19 +3,19 @@
  * the hash of the request if that took effect, and the hash and the id of the transaction if it was refused.
  */
 import type { FinalReceipt, KeyValue, KnownTransaction, TransactionJson } from '../../../client/api.ts';
+import { claimKey, onceKey, recordIn, WRITE_AND_DELETION, writerIn } from '../../../client/idempotency/idempotency.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
 import { type Rpc, readingLocally } from '../../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { signOperations } from '../../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { claimKey, onceKey, recordIn, WRITE_AND_DELETION, writerIn } from '../../../modules/kv/client/idempotency.ts';
-import { put } from '../../../modules/kv/rules/put.ts';
-import { fault } from '../../../node/errors.ts';
+import { fault } from '../../../server/errors.ts';
 import type { Ledger } from '../ledger.ts';
 import { Problem, refusal } from '../server/problem.ts';
 

@@ -1,26 +1,26 @@
 /** The body of a transaction: its schema, and the operations that it stands for. */
 
 import * as v from 'valibot';
+import { CALL_BY_NAME } from '../../../cli/auth/kinds.ts';
+import { onceValue } from '../../../client/idempotency/idempotency.ts';
 import { payloadsOf } from '../../../client/transactions/transaction.ts';
 import { isOfInstalledModule } from '../../../ledger/module/installed.ts';
 import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
+import { remove } from '../../../ledger/system/kv/delete.ts';
+import { idempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { OPERATIONS_MAX, type Operation, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { linking } from '../../../modules/evm/cli/addresses.ts';
 import { callOperation } from '../../../modules/evm/cli/invocation.ts';
 import type { Declarations } from '../../../modules/installed/rules/declarations.ts';
-import { onceValue } from '../../../modules/kv/client/idempotency.ts';
-import { remove } from '../../../modules/kv/rules/delete.ts';
-import { idempotencyKey } from '../../../modules/kv/rules/idempotency.ts';
-import { put } from '../../../modules/kv/rules/put.ts';
-import { fault } from '../../../node/errors.ts';
-import { kindFault, type Scope } from '../../../node/rpc/auth/scopes.ts';
 import { payloadSchema, schemaOf } from '../../../node/rpc/openrpc/payloads.ts';
 import { exampleOf } from '../../../node/rpc/openrpc/structure.ts';
-import { addressText, named, note, showing } from '../../../node/rpc/schemas.ts';
+import { kindFault, type Scope } from '../../../server/auth/scopes.ts';
+import { fault } from '../../../server/errors.ts';
+import { addressText, named, note, showing } from '../../../server/schemas.ts';
 import { type ContractCall, contractCall, invocationOf } from '../contracts.ts';
-import { CALL_BY_NAME } from '../kinds.ts';
 import type { Ledger } from '../ledger.ts';
 import { checked } from '../server/input.ts';
 import { Problem, refusal } from '../server/problem.ts';

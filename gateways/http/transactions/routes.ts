@@ -16,7 +16,7 @@ import {
   oneOf,
   timeoutNumber,
   transactionIdText,
-} from '../../../node/rpc/schemas.ts';
+} from '../../../server/schemas.ts';
 import type { Ledger } from '../ledger.ts';
 import { idempotencyKeyText } from '../server/input.ts';
 import { Problem } from '../server/problem.ts';

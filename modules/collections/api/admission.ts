@@ -7,7 +7,7 @@ import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { MemberId, PublicKey } from '../../../ledger/types/ids.ts';
 import { fault, fromBase64, type ModulePorts } from '../../../node/module.ts';
-import { ACCESS_MS_MAX, readAccess } from '../rules/access.ts';
+import { ACCESS_MS_MAX, readAccess } from '../protocol/access.ts';
 import { type Collection, collections } from '../rules/collection.ts';
 import { collectionFault } from './errors.ts';
 import type { Host } from './host.ts';

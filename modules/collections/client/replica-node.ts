@@ -7,7 +7,7 @@ import { asVaultFault, type Signatory } from '../../../client/wallet/signing-key
 import { parsePublicKey } from '../../../ledger/crypto/keys.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
-import { ACCESS_MS_MAX } from '../rules/access.ts';
+import { ACCESS_MS_MAX } from '../protocol/access.ts';
 import { signAccess } from './signing.ts';
 
 export type Signer = Signatory;

@@ -3,7 +3,7 @@ import { publicKeyFor, type Signed, type SigningKey, withSignatureOf } from '../
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import type { ChainId, PublicKey } from '../../../ledger/types/ids.ts';
-import { access, accessPayload, type Claim } from '../rules/access.ts';
+import { access, accessPayload, type Claim } from '../protocol/access.ts';
 import { type Header, type Version, versionPayload } from '../rules/version.ts';
 
 export const signAccess = <K extends SigningKey>(chainId: ChainId, claim: Claim, key: K): Signed<K, Bytes> =>

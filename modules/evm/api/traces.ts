@@ -18,8 +18,8 @@ import {
   showing,
   text,
 } from '../../../node/module.ts';
+import { decodeEnvelope } from '../client/envelope.ts';
 import { callIn } from '../rules/call.ts';
-import { decodeEnvelope } from '../rules/envelope.ts';
 import { runsIn } from '../rules/events.ts';
 import type { Execution } from '../rules/execution.ts';
 import type { Hex } from '../rules/port.ts';

@@ -6,10 +6,10 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { type CallContext, type Method, method, nullable, runInTurn, runSteps } from '../../../node/module.ts';
+import { envelopeOf } from '../client/envelope.ts';
 import { standInName } from '../indexes/past.ts';
 import { blocksWith, runIndex } from '../indexes/runs.ts';
 import { bytesOf, hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
-import { envelopeOf } from '../rules/envelope.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { EthereumEnvelope, readTransaction } from '../rules/transact.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';

@@ -15,7 +15,7 @@ import { operationOf } from '../../../client/transactions/transaction.ts';
 import { KEYS_LISTED } from '../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { LISTED_PREFIXES } from '../../supply/rules/key-lists.ts';
-import { isSupplyIndexed } from '../../supply/rules/queries/recall-verdict.ts';
+import { isSupplyIndexed } from '../../supply/rules/recall/recall-verdict.ts';
 import { INDEXED_KEYS_MAX, indexSupply } from '../rules/index-supply.ts';
 
 /** Leaves room for the rest of a transaction. */

@@ -2,8 +2,8 @@
 import type { TransactionJson } from '../../../client/api.ts';
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
 import { hexOf } from '../rules/addresses.ts';
-import { messageIn } from '../rules/envelope.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
+import { messageIn } from './envelope.ts';
 
 export interface Message {
   readonly to: Hex | null;

@@ -3,7 +3,7 @@ import { KEYS_LISTED } from '../../../ledger/rules-version.ts';
 import { STATE_KEY_BYTES_MAX } from '../../../ledger/state/overlay.ts';
 import { bool, list, struct, text } from '../../../ledger/types/codec.ts';
 import { appendToList, readList, restsByList } from '../../supply/rules/key-lists.ts';
-import { supplyIndexed } from '../../supply/rules/queries/recall-verdict.ts';
+import { supplyIndexed } from '../../supply/rules/recall/recall-verdict.ts';
 
 /** Each can make it read two lists. */
 export const INDEXED_KEYS_MAX = 100;

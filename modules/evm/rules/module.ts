@@ -1,6 +1,6 @@
 import { ledgerModule } from '../../../ledger/module/module.ts';
 import { aliases } from '../../../ledger/system/members/alias.ts';
-import { supplyIndexed } from '../../supply/rules/queries/recall-verdict.ts';
+import { supplyIndexed } from '../../supply/rules/recall/recall-verdict.ts';
 import { allow, revoke } from './allow.ts';
 import { openBlock } from './block.ts';
 import { call, callWithValue } from './call.ts';

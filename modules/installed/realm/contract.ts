@@ -1,4 +1,4 @@
-/** What a bundle gets when it imports `quorate/module`. client/index.ts has the same names, with their types. */
+/** What a bundle gets when it imports `quorate/module`. app/index.ts has the same names, with their types. */
 import { sha256Hex } from '#crypto';
 import { isModuleName } from '../../../ledger/module/installed.ts';
 import { OPERATIONS_NUMBERED } from '../../../ledger/rules-version.ts';

@@ -15,6 +15,7 @@ import { fromJson, toJson } from '../../../ledger/module/json.ts';
 import { ROLES } from '../../../ledger/module/operation.ts';
 import { nextState } from '../../../ledger/next-state.ts';
 import { READINESS_DECLARED, RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
+import { kv } from '../../../ledger/system/kv/module.ts';
 import { members } from '../../../ledger/system/members/module.ts';
 import { tokens } from '../../../ledger/system/tokens/module.ts';
 import { balanceOf } from '../../../ledger/system/tokens/token.ts';
@@ -35,7 +36,6 @@ import {
   type TransactionBody,
 } from '../../../ledger/types/transaction.ts';
 import { collections } from '../../collections/rules/module.ts';
-import { kv } from '../../kv/rules/module.ts';
 import { supply } from '../../supply/rules/module.ts';
 import { createTrial } from '../bundle/upgrade-trial.ts';
 import type { Query } from '../client/definitions.ts';

@@ -1,6 +1,6 @@
+import { eventIdempotencyName, isCoveredByIdempotencyName } from '../../../ledger/system/kv/idempotency.ts';
 import type { ModuleApi } from '../../../node/module.ts';
-import { isKeyChange } from '../rules/changes.ts';
-import { eventIdempotencyName, isCoveredByIdempotencyName } from '../rules/idempotency.ts';
+import { isKeyChange } from '../client/changes.ts';
 import { kvHistoryId, kvMethods } from './methods.ts';
 import { keysTopic } from './topic.ts';
 

@@ -1,4 +1,16 @@
 import * as v from 'valibot';
+import { isIdempotencyEntry, parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import {
+  expiryOf,
+  isLive,
+  KEY_FORM,
+  KEY_PATTERN,
+  type KeyValue,
+  keyValues,
+  TTL_MS_MAX,
+  valueAt,
+} from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -44,19 +56,7 @@ import {
   transactionIdText,
   type ValueOf,
 } from '../../../node/module.ts';
-import { changesOf } from '../rules/changes.ts';
-import { isIdempotencyEntry, parseIdempotencyKey } from '../rules/idempotency.ts';
-import {
-  expiryOf,
-  isLive,
-  KEY_FORM,
-  KEY_PATTERN,
-  type KeyValue,
-  keyValues,
-  TTL_MS_MAX,
-  valueAt,
-} from '../rules/key-value.ts';
-import { put } from '../rules/put.ts';
+import { changesOf } from '../client/changes.ts';
 
 const keyName = showing('org0/price', text(KEY_FORM, KEY_PATTERN));
 

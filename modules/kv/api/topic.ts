@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
 import { extended, type LazyList, type Topic, transactionsWithText } from '../../../node/module.ts';
-import { changesOf, isKeyChange } from '../rules/changes.ts';
+import { changesOf, isKeyChange } from '../client/changes.ts';
 import { changeObject, presentChange } from './methods.ts';
 
 const keyItem = extended(changeObject, { key: v.string() });

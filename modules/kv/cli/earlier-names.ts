@@ -1,12 +1,13 @@
 /** Searches the idempotency keys that accounts have used. */
+
+import type { IdempotencyKey } from '../../../client/idempotency/idempotency.ts';
+import { decodeName } from '../../../client/idempotency/name.ts';
 import { eachPage } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
+import { idempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import type { IdempotencyKey } from '../client/idempotency.ts';
-import { decodeName } from '../client/idempotency-name.ts';
-import { idempotencyKey } from '../rules/idempotency.ts';
 
 export async function* keysOf(rpc: Rpc, sender: Address): AsyncGenerator<IdempotencyKey> {
   const prefix = idempotencyKey(sender, '');

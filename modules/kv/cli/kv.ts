@@ -22,18 +22,18 @@ import {
   writeStateProof,
 } from '../../../cli/module.ts';
 import type { KeyValue } from '../../../client/api.ts';
+import { withIdempotencyNames } from '../../../client/idempotency/event-names.ts';
 import { lookUpAll } from '../../../client/reading/lookups.ts';
 import { everyItem } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
+import { remove } from '../../../ledger/system/kv/delete.ts';
+import { parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { ABSENT, type Condition, keyValues } from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { withIdempotencyNames } from '../client/event-names.ts';
 import { type FollowedValue, followKeys } from '../client/key-stream.ts';
-import { remove } from '../rules/delete.ts';
-import { parseIdempotencyKey } from '../rules/idempotency.ts';
-import { ABSENT, type Condition, keyValues } from '../rules/key-value.ts';
-import { put } from '../rules/put.ts';
 import { registerKvLock } from './lock.ts';
 import { registerKvPrune } from './prune.ts';
 import { checkValueSize, parseKvKey, parseTtl, valueText } from './values.ts';

@@ -20,17 +20,17 @@ import {
   usageError,
 } from '../../../cli/module.ts';
 import type { KeyValue } from '../../../client/api.ts';
+import { once, onceKey, recordIn } from '../../../client/idempotency/idempotency.ts';
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../client/transactions/transaction.ts';
 import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import { killWithParent } from '../../../client/watchdog.ts';
+import { check } from '../../../ledger/system/kv/check.ts';
+import { ABSENT } from '../../../ledger/system/kv/key-value.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { once, onceKey, recordIn } from '../client/idempotency.ts';
 import { acquireLock, LOCK_TTL_MS_MIN, type Lock } from '../client/lock.ts';
-import { check } from '../rules/check.ts';
-import { ABSENT } from '../rules/key-value.ts';
 import { checkValueSize, parseKvKey, parseOnceName, parseTtl } from './values.ts';
 
 interface LockCommandOptions extends PassphraseOptions {

@@ -1,15 +1,22 @@
 import { type Fields, type ModuleCli, matching } from '../../../cli/module.ts';
+import { withIdempotencyNames } from '../../../client/idempotency/event-names.ts';
+import {
+  findCompleted,
+  findCompletedIn,
+  idempotencyKeysIn,
+  once,
+  onceKey,
+  onceValue,
+} from '../../../client/idempotency/idempotency.ts';
+import { decodeName } from '../../../client/idempotency/name.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { expiryOf, isKey, isLive, keyValues } from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
-import { withIdempotencyNames } from '../client/event-names.ts';
-import { findCompleted, findCompletedIn, idempotencyKeysIn, once, onceKey, onceValue } from '../client/idempotency.ts';
-import { decodeName } from '../client/idempotency-name.ts';
-import { parseIdempotencyKey } from '../rules/idempotency.ts';
-import { expiryOf, isKey, isLive, keyValues } from '../rules/key-value.ts';
-import { put } from '../rules/put.ts';
 import { keysOf, withKeys } from './earlier-names.ts';
 import { parseOnceName } from './values.ts';
 

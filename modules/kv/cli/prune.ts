@@ -16,11 +16,11 @@ import { BatchSender, operationCapacity } from '../../../client/transactions/bat
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
+import { remove } from '../../../ledger/system/kv/delete.ts';
+import { ABSENT } from '../../../ledger/system/kv/key-value.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { isTicketKey } from '../client/lock-place.ts';
-import { remove } from '../rules/delete.ts';
-import { ABSENT } from '../rules/key-value.ts';
 import { parseKvKey } from './values.ts';
 
 /** Progress is reported in lines, this far apart: a bar would need the number of keys in advance. */

@@ -1,10 +1,10 @@
 /** Parses and formats keys and values of the key-value store. */
 
 import { accept, parseDuration, usageError } from '../../../cli/module.ts';
+import { encodeName, NAME_LENGTH_MAX } from '../../../client/idempotency/name.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
+import { isKey, KEY_BYTES_MAX, TTL_MS_MAX, VALUE_BYTES_MAX } from '../../../ledger/system/kv/key-value.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { encodeName, NAME_LENGTH_MAX } from '../client/idempotency-name.ts';
-import { isKey, KEY_BYTES_MAX, TTL_MS_MAX, VALUE_BYTES_MAX } from '../rules/key-value.ts';
 
 const SHOWN_LENGTH_MAX = 80;
 

@@ -2,12 +2,12 @@
 import { sha256Hex } from '#crypto';
 import type { KeyValue, Topics } from '../../../client/api.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
+import { ownerPart } from '../../../ledger/system/kv/key-value.ts';
 import { isAddress } from '../../../ledger/types/address.ts';
 import { toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { type Height, isMemberId, type Millis } from '../../../ledger/types/ids.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
-import { isKeyChange } from '../rules/changes.ts';
-import { ownerPart } from '../rules/key-value.ts';
+import { isKeyChange } from './changes.ts';
 
 /** Tickets that a waiter keeps track of. */
 export const TICKETS_MAX = 2_000;

@@ -8,6 +8,7 @@
  */
 
 import type { KeyValue } from '../../../client/api.ts';
+import { sendOperations } from '../../../client/idempotency/send.ts';
 import { firstItems } from '../../../client/reading/pages.ts';
 import { type AuthOptions, parseNodeUrl } from '../../../client/rpc/node-url.ts';
 import type { CallOptions, Rpc } from '../../../client/rpc/rpc.ts';
@@ -15,15 +16,14 @@ import { subscribe } from '../../../client/rpc/subscribe.ts';
 import { pause, startTimer } from '../../../client/rpc/timer.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
+import { remove } from '../../../ledger/system/kv/delete.ts';
+import { ABSENT } from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { remove } from '../rules/delete.ts';
-import { ABSENT } from '../rules/key-value.ts';
-import { put } from '../rules/put.ts';
 import { newTicket, type Place, placeIn, type Queue, TICKETS_MAX, ticketPrefix } from './lock-place.ts';
-import { sendOperations } from './send.ts';
 
 export interface WaiterOptions extends AuthOptions {
   readonly urls: readonly string[];

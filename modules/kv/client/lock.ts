@@ -12,14 +12,14 @@ import { refusalFault } from '../../../client/transactions/refusals.ts';
 import { LEFT_MS_MIN, submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf, signOperations, VALID_MS } from '../../../client/transactions/transaction.ts';
 import { asVaultFault, type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
+import { check } from '../../../ledger/system/kv/check.ts';
+import { remove } from '../../../ledger/system/kv/delete.ts';
+import { ABSENT, type Condition, type Revision } from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { type Bytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { check } from '../rules/check.ts';
-import { remove } from '../rules/delete.ts';
-import { ABSENT, type Condition, type Revision } from '../rules/key-value.ts';
-import { put } from '../rules/put.ts';
 import { isUncontended, type Turn, Waiter } from './lock-queue.ts';
 
 export interface LockOptions extends AuthOptions {

@@ -1,7 +1,7 @@
 import { type StateDemand, verifyState } from '../../../client/proofs/state-proof.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
+import { expiryOf, type KeyValue, keyValues, valueAt } from '../../../ledger/system/kv/key-value.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { expiryOf, type KeyValue, keyValues, valueAt } from '../rules/key-value.ts';
 
 /**
  * Verifies a `bundle` of `state_getProof` for `kv/value/<key>`. `current` is what the key had at the `time` of the

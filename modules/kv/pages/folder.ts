@@ -4,8 +4,8 @@
  */
 import type { KeyValue, Methods, Page } from '../../../client/api.ts';
 import type { RpcCall } from '../../../explorer/module.ts';
+import { KEY_BYTES_MAX } from '../../../ledger/system/kv/key-value.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { KEY_BYTES_MAX } from '../rules/key-value.ts';
 
 export interface Folder {
   readonly type: 'folder';

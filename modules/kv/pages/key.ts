@@ -32,9 +32,9 @@ import {
   transactionWords,
   warning,
 } from '../../../explorer/module.ts';
+import { parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { keyValues } from '../../../ledger/system/kv/key-value.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { parseIdempotencyKey } from '../rules/idempotency.ts';
-import { keyValues } from '../rules/key-value.ts';
 import { pathLinks } from './links.ts';
 import { valueLine, valueText } from './value.ts';
 

@@ -1,11 +1,11 @@
 /** Describes operations on keys. Writing a value that expires, on condition that the key has none, takes a lock. */
 
+import { decodeName } from '../../../client/idempotency/name.ts';
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
 import { described, exactDuration, type Html, html, type OperationDescriptions } from '../../../explorer/module.ts';
+import { isIdempotencyEntry, parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { type Condition, TTL_MS_MAX } from '../../../ledger/system/kv/key-value.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
-import { decodeName } from '../client/idempotency-name.ts';
-import { isIdempotencyEntry, parseIdempotencyKey } from '../rules/idempotency.ts';
-import { type Condition, TTL_MS_MAX } from '../rules/key-value.ts';
 import { keyLink } from './links.ts';
 import { valueText } from './value.ts';
 

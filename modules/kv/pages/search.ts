@@ -1,5 +1,6 @@
 /** Finds keys, folders, and actions by their reference. */
 
+import { encodeName, NAME_LENGTH_MAX } from '../../../client/idempotency/name.ts';
 import {
   fetchAccounts,
   isEmptyList,
@@ -9,9 +10,8 @@ import {
   type RpcCall,
   type Search,
 } from '../../../explorer/module.ts';
-import { encodeName, NAME_LENGTH_MAX } from '../client/idempotency-name.ts';
-import { idempotencyKey } from '../rules/idempotency.ts';
-import { isKey } from '../rules/key-value.ts';
+import { idempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { isKey } from '../../../ledger/system/kv/key-value.ts';
 import { folderUrl, keyUrl } from './links.ts';
 
 /** Each account takes one call. Payments of other accounts can only be found by their full key. */

@@ -18,9 +18,9 @@ import {
   transactionIdText,
   type ValueOf,
 } from '../../../node/module.ts';
+import { eventOf } from '../queries/events.ts';
 import { conflicts, conflictsPrefix } from '../rules/conflicts/conflict.ts';
-import { eventOf } from '../rules/queries/events.ts';
-import type { Reader } from '../rules/queries/reader.ts';
+import type { Reader } from '../rules/recall/reader.ts';
 import { eventRecordObject } from './schemas.ts';
 import { presentEvent } from './things.ts';
 

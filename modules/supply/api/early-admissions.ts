@@ -11,10 +11,10 @@ import type { MemberId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import type { ReceiptGuard, ServicePorts } from '../../../node/module.ts';
 import { supplyIndex } from '../indexes/supply-index.ts';
+import { hashIn } from '../queries/events.ts';
 import { admit } from '../rules/admit.ts';
 import { readId } from '../rules/epcis/epc-id.ts';
-import { hashIn } from '../rules/queries/events.ts';
-import { keysUnder } from '../rules/queries/reader.ts';
+import { keysUnder } from '../rules/recall/reader.ts';
 import { eventRecords } from '../rules/record.ts';
 import { segment } from '../rules/state-keys.ts';
 

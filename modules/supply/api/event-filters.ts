@@ -6,7 +6,8 @@
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import { invalidValue, refusalFault } from '../../../node/module.ts';
-import { parseScannedId } from '../rules/epcis/barcode.ts';
+import { parseScannedId } from '../queries/barcode.ts';
+import { companyIds } from '../queries/search-terms.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../rules/epcis/epc-id.ts';
 import { eventUri } from '../rules/epcis/event-hash.ts';
 import { EVENT_TYPES } from '../rules/epcis/fields.ts';
@@ -19,7 +20,6 @@ import {
   unlistedWordUri,
   type Vocabulary,
 } from '../rules/epcis/vocabulary.ts';
-import { companyIds } from '../rules/queries/search-terms.ts';
 import type { EventQuery } from './event-search.ts';
 
 /**

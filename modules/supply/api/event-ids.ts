@@ -2,8 +2,8 @@ import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { findMember, hashText, type Method, memberIdText, method, PAGE_ITEMS_MAX, text } from '../../../node/module.ts';
-import { eventsUnderId } from '../rules/queries/events.ts';
-import type { Reader } from '../rules/queries/reader.ts';
+import { eventsUnderId } from '../queries/events.ts';
+import type { Reader } from '../rules/recall/reader.ts';
 import { chargeFor, LIST_COST } from './list-cost.ts';
 
 export function checkEventIds(reader: Reader): Method {

@@ -3,13 +3,13 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { fault, findMember, parsePeriod } from '../../../node/module.ts';
+import { findMentions, hashIn, heightsOf, resolveEvent } from '../queries/events.ts';
+import { isRecorded } from '../queries/item.ts';
+import { descriptionsInForce } from '../queries/master-data/lookup.ts';
 import { CANONICAL_DOMAIN, type Id } from '../rules/epcis/epc-id.ts';
 import { hashUri } from '../rules/epcis/event-hash.ts';
-import { descriptionsInForce } from '../rules/master-data/lookup.ts';
-import { findMentions, hashIn, heightsOf, resolveEvent } from '../rules/queries/events.ts';
-import { isRecorded } from '../rules/queries/item.ts';
-import type { Reader } from '../rules/queries/reader.ts';
-import { itemsOfLots } from '../rules/queries/recall-reach.ts';
+import type { Reader } from '../rules/recall/reader.ts';
+import { itemsOfLots } from '../rules/recall/recall-reach.ts';
 import { eventRecords } from '../rules/record.ts';
 import { withDescendants } from './epcis/master-data-filters.ts';
 import {

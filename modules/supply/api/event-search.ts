@@ -23,10 +23,10 @@ import {
   searchBlocks,
 } from '../indexes/event-index.ts';
 import { createSkipToPeriod, timeIndex } from '../indexes/time-index.ts';
+import { type CapturedEvent, capturedBy } from '../queries/captured-events.ts';
+import { indexedAs, termsOf } from '../queries/search-terms.ts';
 import { FUTURE_MS_MAX } from '../rules/capture.ts';
 import { EVENT_TYPES } from '../rules/epcis/fields.ts';
-import { type CapturedEvent, capturedBy } from '../rules/queries/captured-events.ts';
-import { indexedAs, termsOf } from '../rules/queries/search-terms.ts';
 
 export const ALWAYS: Period = [0, Number.MAX_SAFE_INTEGER];
 

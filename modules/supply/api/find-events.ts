@@ -30,15 +30,15 @@ import {
   type ValueOf,
 } from '../../../node/module.ts';
 import { eventIndex } from '../indexes/event-index.ts';
+import { eventOf } from '../queries/events.ts';
 import { formatDecimal } from '../rules/epcis/decimal.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Party, Quantity, RecordedContent } from '../rules/epcis/event.ts';
 import { EVENT_TYPES } from '../rules/epcis/fields.ts';
 import { recalled } from '../rules/epcis/vocabulary.ts';
 import { itemLot } from '../rules/items/item.ts';
-import { eventOf } from '../rules/queries/events.ts';
-import type { Reader } from '../rules/queries/reader.ts';
-import { countRecalled } from '../rules/queries/recallers.ts';
+import type { Reader } from '../rules/recall/reader.ts';
+import { countRecalled } from '../rules/recall/recallers.ts';
 import { toEventQuery } from './event-query.ts';
 import { type FoundEvent, SEARCH_COST, searchCursor, searchEvents } from './event-search.ts';
 import { epcText, eventRecordObject, idOrNull, idText, textOrNull } from './schemas.ts';

@@ -22,10 +22,10 @@ import {
   transactionIdText,
   type ValueOf,
 } from '../../../node/module.ts';
-import { attributeText, type MemberDescription, masterDataOf, nameOf, namesIn } from '../rules/master-data/lookup.ts';
-import { findByName } from '../rules/master-data/names.ts';
-import { parentsOf } from '../rules/master-data/parents.ts';
-import type { Reader } from '../rules/queries/reader.ts';
+import { attributeText, type MemberDescription, masterDataOf, nameOf, namesIn } from '../queries/master-data/lookup.ts';
+import { findByName } from '../queries/master-data/names.ts';
+import { parentsOf } from '../queries/master-data/parents.ts';
+import type { Reader } from '../rules/recall/reader.ts';
 import { parsePlace } from './event-filters.ts';
 import { chargeFor, LIST_COST } from './list-cost.ts';
 import { epcText, idText } from './schemas.ts';

@@ -19,18 +19,18 @@ import {
   text,
   type ValueOf,
 } from '../../../node/module.ts';
+import { type ConnectedStep, trace } from '../queries/connected-trace.ts';
+import { eventsOf } from '../queries/events.ts';
+import { contentsPage, inbound, inventory } from '../queries/inventory.ts';
+import { type ItemAnswer, itemOf, type LotAnswer } from '../queries/item.ts';
+import { itemsWith, lotsNumbered } from '../queries/label-numbers.ts';
+import { countItems } from '../queries/lot-items.ts';
+import { lotsWith } from '../queries/lots.ts';
+import { nearestRecalls } from '../queries/recall-answers.ts';
 import { classUriOf, type Id } from '../rules/epcis/epc-id.ts';
 import { issuerOf } from '../rules/items/registration.ts';
-import { type ConnectedStep, trace } from '../rules/queries/connected-trace.ts';
-import { eventsOf } from '../rules/queries/events.ts';
-import { contentsPage, inbound, inventory } from '../rules/queries/inventory.ts';
-import { type ItemAnswer, itemOf, type LotAnswer } from '../rules/queries/item.ts';
-import { itemsWith, lotsNumbered } from '../rules/queries/label-numbers.ts';
-import { countItems } from '../rules/queries/lot-items.ts';
-import { lotsWith } from '../rules/queries/lots.ts';
-import type { Page, Reader } from '../rules/queries/reader.ts';
-import { nearestRecalls } from '../rules/queries/recall-answers.ts';
-import { thingsOfClass } from '../rules/queries/things-of-class.ts';
+import type { Page, Reader } from '../rules/recall/reader.ts';
+import { thingsOfClass } from '../rules/recall/things-of-class.ts';
 import { createLotHistory } from './lot-history.ts';
 import { recallMethods, runLookup } from './recalls.ts';
 import { epcText, eventObject, idText, itemObject, lotObject, stockLine, traceStep } from './schemas.ts';

@@ -19,17 +19,17 @@ import {
   text,
   type ValueOf,
 } from '../../../node/module.ts';
-import type { Id } from '../rules/epcis/epc-id.ts';
-import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
-import type { Reader } from '../rules/queries/reader.ts';
-import { recall, recallByEvent } from '../rules/queries/recall.ts';
 import {
   type EndedRecall,
   endedRecallsOf,
   nearestRecalls,
   type RecallAnswer,
   recallsOf,
-} from '../rules/queries/recall-answers.ts';
+} from '../queries/recall-answers.ts';
+import type { Id } from '../rules/epcis/epc-id.ts';
+import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
+import type { Reader } from '../rules/recall/reader.ts';
+import { recall, recallByEvent } from '../rules/recall/recall.ts';
 import { eventRecords } from '../rules/record.ts';
 import { endedRecallObject, epcText, nearestRecall, recallObject, recallStep } from './schemas.ts';
 import { parseRecordedEpc, presentEvent } from './things.ts';

@@ -18,8 +18,8 @@ import {
   transactionIdText,
 } from '../../../node/module.ts';
 import { ORIGINS } from '../rules/items/item.ts';
-import { REASONS } from '../rules/queries/recall.ts';
-import { CONCERNS } from '../rules/queries/recall-lookup.ts';
+import { REASONS } from '../rules/recall/recall.ts';
+import { CONCERNS } from '../rules/recall/recall-lookup.ts';
 
 export const epcText = showing(
   'urn:epc:id:sgtin:4012345.011111.9',

@@ -2,10 +2,10 @@
 import { ok } from '../../../ledger/types/errors.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
 import type { PayloadMention, Subjects } from '../../../node/module.ts';
+import { type CapturedEvent, capturedBy, RECORDED_AGAIN } from '../queries/captured-events.ts';
+import { termsOf } from '../queries/search-terms.ts';
 import { CANONICAL_DOMAIN } from '../rules/epcis/epc-id.ts';
 import { issuerOf } from '../rules/items/registration.ts';
-import { type CapturedEvent, capturedBy, RECORDED_AGAIN } from '../rules/queries/captured-events.ts';
-import { termsOf } from '../rules/queries/search-terms.ts';
 import { declarationRecords, eventRecords } from '../rules/record.ts';
 import { parsePlace } from './event-filters.ts';
 

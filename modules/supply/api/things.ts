@@ -1,10 +1,10 @@
 import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
 import { fault, formatTimestamp, refusalFault, type ValueOf } from '../../../node/module.ts';
-import { parseScannedId } from '../rules/epcis/barcode.ts';
+import { parseScannedId } from '../queries/barcode.ts';
+import type { EventAnswer } from '../queries/events.ts';
+import { isRecorded } from '../queries/item.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
-import type { EventAnswer } from '../rules/queries/events.ts';
-import { isRecorded } from '../rules/queries/item.ts';
-import type { Reader } from '../rules/queries/reader.ts';
+import type { Reader } from '../rules/recall/reader.ts';
 import type { eventObject } from './schemas.ts';
 
 /** The form of a lot number, apart from characters that a shell interprets. */

@@ -4,8 +4,8 @@ import { createTransactionBody, operationOf, signBody } from '../../../client/tr
 import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
+import type { SplitEvent } from '../client/epcis-document.ts';
 import { capture, captureOrFlag } from '../rules/capture.ts';
-import type { SplitEvent } from '../rules/epcis/document.ts';
 
 export interface CapturePorts {
   /** Batches are spread over these nodes: see `submitMany`. */

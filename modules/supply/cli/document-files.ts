@@ -9,7 +9,7 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { TOGETHER_BYTES_MAX, TOGETHER_MAX } from '../capture/capture.ts';
 import { type ReadOptions, readDocument } from '../capture/documents/read-document.ts';
-import { DOCUMENT_BYTES_MAX, type SplitDocument } from '../rules/epcis/document.ts';
+import { DOCUMENT_BYTES_MAX, type SplitDocument } from '../client/epcis-document.ts';
 
 export interface FileDocument {
   /** The file, and the line if it has one for each document. */

@@ -28,7 +28,7 @@ import {
   recallText,
   unconfirmedMark,
 } from '../client/recalls.ts';
-import { parseScannedId } from '../rules/epcis/barcode.ts';
+import { parseScannedId } from '../queries/barcode.ts';
 import { lotNumberOf } from '../rules/epcis/epc-id.ts';
 import { NO_NAMES, namedId, nameText } from './master-data/names.ts';
 

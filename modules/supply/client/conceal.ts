@@ -16,11 +16,10 @@ import {
   parseJson,
   writeJson,
 } from '../../../ledger/types/json.ts';
-import { QUORATE_NAMESPACE, type SplitEvent } from '../rules/epcis/document.ts';
+import { lastPart } from '../queries/search-terms.ts';
 import type { EpcisEvent } from '../rules/epcis/event.ts';
 import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
 import { readContext, SCHEMES, type Terms } from '../rules/epcis/json-ld-context.ts';
-import { lastPart } from '../rules/queries/search-terms.ts';
 import {
   bindingIn,
   bindingOf,
@@ -32,6 +31,7 @@ import {
 } from './concealed-event.ts';
 import { disclosureDigest, disclosureText, parseDisclosure } from './disclosure.ts';
 import { parseDocument } from './epcis.ts';
+import { QUORATE_NAMESPACE, type SplitEvent } from './epcis-document.ts';
 
 const CONTEXT = 'https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld';
 const SALT_BYTES = 16;

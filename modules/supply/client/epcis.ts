@@ -5,8 +5,8 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { capture, EVENT_BYTES_MAX, isCapture } from '../rules/capture.ts';
-import { type SplitDocument, splitDocument } from '../rules/epcis/document.ts';
 import { type EpcisEvent, readEvent } from '../rules/epcis/event.ts';
+import { type SplitDocument, splitDocument } from './epcis-document.ts';
 
 /**
  * Returns the operations that record a document, one for each event, in the order of the document. `document` is an

@@ -1,5 +1,5 @@
 /** What members add to EPCIS events for people, such as a complaint. The ledger records it, but does not use it. */
-import { lastPart } from '../rules/queries/search-terms.ts';
+import { lastPart } from '../queries/search-terms.ts';
 import { DIGESTS } from './concealed-event.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

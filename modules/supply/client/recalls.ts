@@ -14,8 +14,8 @@ import type {
 import { joinPages } from '../../../client/reading/pages.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
-import { parseScannedId } from '../rules/epcis/barcode.ts';
-import { UNDECIDED } from '../rules/queries/recall-lookup.ts';
+import { parseScannedId } from '../queries/barcode.ts';
+import { UNDECIDED } from '../rules/recall/recall-lookup.ts';
 
 export interface RecallStatus {
   /**

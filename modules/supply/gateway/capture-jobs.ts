@@ -9,7 +9,7 @@ import { pause } from '../../../client/rpc/timer.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
 import { type CaptureResult, TOGETHER_BYTES_MAX, TOGETHER_MAX } from '../capture/capture.ts';
-import type { SplitDocument } from '../rules/epcis/document.ts';
+import type { SplitDocument } from '../client/epcis-document.ts';
 import type { AcceptedDocument, AcceptedDocuments, ErrorBehaviour } from './accepted-documents.ts';
 import { expandedBytes } from './document-limits.ts';
 import {

@@ -1,7 +1,7 @@
 /** The operations that capture: `/capture`, `/capture/ID` and `POST /events`. */
 import { withTimeout } from '../../../client/rpc/timer.ts';
 import { writeJson } from '../../../ledger/types/json.ts';
-import type { SplitDocument } from '../rules/epcis/document.ts';
+import type { SplitDocument } from '../client/epcis-document.ts';
 import type { ErrorBehaviour } from './accepted-documents.ts';
 import { checkRollback } from './document-limits.ts';
 import { type Answer, invalid, jsonAnswer, notFound, Refusal } from './http/answer.ts';

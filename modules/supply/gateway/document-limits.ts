@@ -8,7 +8,7 @@ import { FaultError } from '../../../ledger/types/errors.ts';
 import { isJsonArray, isJsonObject, type Json } from '../../../ledger/types/json.ts';
 import { OPERATIONS_MAX, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { repeatedBytes } from '../capture/documents/event-chunks.ts';
-import type { SplitDocument, SplitEvent } from '../rules/epcis/document.ts';
+import type { SplitDocument, SplitEvent } from '../client/epcis-document.ts';
 
 /** About 500,000 serial numbers. While a document is parsed, which takes seconds, no other request is answered. */
 export const BODY_BYTES_MAX = 50 * 1024 * 1024;

@@ -10,7 +10,7 @@ import type { Conceal } from '../capture/disclosures.ts';
 import { convertXml } from '../capture/documents/epcis-xml.ts';
 import { inlineContexts, type LocalContexts } from '../capture/documents/local-contexts.ts';
 import { decodeXml } from '../capture/documents/xml.ts';
-import { type SplitDocument, splitDocument } from '../rules/epcis/document.ts';
+import { type SplitDocument, splitDocument } from '../client/epcis-document.ts';
 import type { ErrorBehaviour } from './accepted-documents.ts';
 import type { CaptureJobs } from './capture-jobs.ts';
 import {

@@ -24,9 +24,9 @@ import {
 } from '../capture/master-data/record.ts';
 import { captureOperation, signWith } from '../capture/ports.ts';
 import { shipmentWarnings } from '../capture/shipment-warnings.ts';
-import type { SplitDocument } from '../rules/epcis/document.ts';
+import type { SplitDocument } from '../client/epcis-document.ts';
+import { capturedHashes } from '../queries/captured-events.ts';
 import type { VocabularyElement } from '../rules/master-data/describe.ts';
-import { capturedHashes } from '../rules/queries/captured-events.ts';
 import { DocumentRefused, mayPass } from './capture-jobs.ts';
 import { LIMIT_EXCEEDED, ROLLBACK_HINT } from './document-limits.ts';
 

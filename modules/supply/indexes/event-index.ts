@@ -12,8 +12,8 @@ import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
 import type { BlockIndex, BlockIndexReader } from '../../../node/module.ts';
-import { capturedBy, hasCaptured } from '../rules/queries/captured-events.ts';
-import { indexedAs, termsOf } from '../rules/queries/search-terms.ts';
+import { capturedBy, hasCaptured } from '../queries/captured-events.ts';
+import { indexedAs, termsOf } from '../queries/search-terms.ts';
 import type { SkipToPeriod } from './time-index.ts';
 
 /** A search for events. */

@@ -1,10 +1,10 @@
 import type { StateIndex } from '../../../node/module.ts';
-import { createNameIndex } from '../rules/master-data/names.ts';
-import { createParentIndex } from '../rules/master-data/parents.ts';
-import { createTimelines } from '../rules/queries/timelines.ts';
-import { listedKeys } from '../rules/queries/uncounted.ts';
+import { createNameIndex } from '../queries/master-data/names.ts';
+import { createParentIndex } from '../queries/master-data/parents.ts';
+import { createTimelines } from '../rules/recall/timelines.ts';
+import { listedKeys } from '../rules/recall/uncounted.ts';
 
-/** The keys that the queries of rules/queries/ list. */
+/** The keys that the queries of queries/ and rules/recall/ list. */
 export const supplyIndex: StateIndex = {
   type: 'state',
   name: 'supply index',

@@ -7,7 +7,7 @@ import type { Height, Millis } from '../../../ledger/types/ids.ts';
 import { DAY_MS } from '../../../ledger/types/timestamp.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
 import type { BlockIndex, BlockIndexReader } from '../../../node/module.ts';
-import { capturedBy, hasCaptured } from '../rules/queries/captured-events.ts';
+import { capturedBy, hasCaptured } from '../queries/captured-events.ts';
 
 const SPANS_MS = [DAY_MS / 24, DAY_MS];
 /** Keys that one search reads. A longer period is not looked up. */

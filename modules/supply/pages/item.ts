@@ -43,7 +43,7 @@ import {
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { fetchRecallStatus, needsNumber, type RecallStatus } from '../client/recalls.ts';
-import { parseScannedId } from '../rules/epcis/barcode.ts';
+import { parseScannedId } from '../queries/barcode.ts';
 import { classUriOf, type Id, isClass } from '../rules/epcis/epc-id.ts';
 import { items } from '../rules/items/item.ts';
 import { segment } from '../rules/state-keys.ts';

@@ -16,8 +16,8 @@ import {
   transactionLink,
 } from '../../../explorer/module.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
+import { capturedHashes } from '../queries/captured-events.ts';
 import { isCapture } from '../rules/capture.ts';
-import { capturedHashes } from '../rules/queries/captured-events.ts';
 import { type EventSummary, eventFacts, eventWords, parseEvent, summarizeThings } from './parts/event.ts';
 import { fetchIssuers, type Issuers } from './parts/issuers.ts';
 import { itemLabelHtml } from './parts/labels.ts';

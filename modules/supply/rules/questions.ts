@@ -15,8 +15,8 @@ import {
   Unanswered,
   type UnansweredCode,
   wasDeliveredIn,
-} from './queries/answers.ts';
-import { isRecalledIn } from './queries/recall-verdict.ts';
+} from './recall/answers.ts';
+import { isRecalledIn } from './recall/recall-verdict.ts';
 
 export type Answer<T> = Outcome<{ readonly value: T }>;
 

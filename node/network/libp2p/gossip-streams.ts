@@ -3,13 +3,14 @@
  * has opened, and limits only the bytes of a frame: neither the number of its pieces nor that of frames. A stream that
  * is aborted here ends its connection.
  */
+
+import { Limiter, type TokenBucket } from '../../../server/scheduling/limiter.ts';
 import {
   FRAME_PIECES_MAX,
   GOSSIP_ENVELOPE_BYTES_MAX,
   GOSSIP_ITEMS_BURST_MAX,
   GOSSIP_ITEMS_PER_SECOND_MAX,
 } from '../../limits.ts';
-import { Limiter, type TokenBucket } from '../../scheduling/limiter.ts';
 import { envelopeBytes } from './gossip-envelope.ts';
 
 interface RawStream {

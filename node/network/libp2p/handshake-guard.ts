@@ -4,6 +4,8 @@
  */
 
 import type { Millis } from '../../../ledger/types/ids.ts';
+import { callerOf } from '../../../server/scheduling/caller.ts';
+import { TokenBucket } from '../../../server/scheduling/limiter.ts';
 import {
   HANDSHAKE_BYTES_MAX,
   HANDSHAKE_PIECE_BYTES_MIN,
@@ -12,8 +14,6 @@ import {
   HANDSHAKES_WAITING_MAX,
   NEGOTIATION_WRITES_MAX,
 } from '../../limits.ts';
-import { callerOf } from '../../scheduling/caller.ts';
-import { TokenBucket } from '../../scheduling/limiter.ts';
 import { tcpEndpoint } from '../multiaddr.ts';
 
 /** The parts of the library's sockets and streams that are used here. */

@@ -5,16 +5,16 @@
 import { isUtf8 } from 'node:buffer';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Fault } from '../../../ledger/types/errors.ts';
-import { cancelled, errorText, fault, responseBacklogFull } from '../../errors.ts';
+import { cancelled, errorText, fault, responseBacklogFull } from '../../../server/errors.ts';
+import { isPipelined, sendError, sendJson } from '../../../server/http/response.ts';
+import { createGroup, endOfTurn } from '../../../server/scheduling/scheduler.ts';
 import type { Admission } from '../../intake/outcomes.ts';
-import { createGroup, endOfTurn } from '../../scheduling/scheduler.ts';
 import { afterExecution, type Dispatcher, respond, tooManyLargeRequests } from '../json-rpc.ts';
 import { type CallContext, createReservation, LARGE_REQUEST_BYTES } from '../method.ts';
 import { presentAdmission } from '../methods/tx.ts';
 import type { ChainReader, NodeReader, Submitter } from '../ports.ts';
 import { BINARY_BODY_BYTES_MAX, splitTransactions } from './binary-submit.ts';
 import { finalHeightHeader } from './health.ts';
-import { isPipelined, sendError, sendJson } from './response.ts';
 
 /** Fits 2 MB of transactions in base64, and the JSON around them. */
 export const BODY_BYTES_MAX = 3 * 1024 * 1024;

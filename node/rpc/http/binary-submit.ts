@@ -4,7 +4,7 @@
  */
 import { type Bytes, dataViewOf } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { fault } from '../../errors.ts';
+import { fault } from '../../../server/errors.ts';
 import { SUBMIT_BYTES_MAX, SUBMIT_TRANSACTIONS_MAX, tooManyBytes } from '../methods/tx.ts';
 
 const LENGTH_BYTES = 4;

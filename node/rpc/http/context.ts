@@ -2,11 +2,11 @@
 
 import type { ServerResponse } from 'node:http';
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
-import type { CallerId } from '../../scheduling/caller.ts';
-import type { Scheduler } from '../../scheduling/scheduler.ts';
-import type { Scope } from '../auth/scopes.ts';
+import type { Scope } from '../../../server/auth/scopes.ts';
+import type { Quota } from '../../../server/http/quota.ts';
+import type { CallerId } from '../../../server/scheduling/caller.ts';
+import type { Scheduler } from '../../../server/scheduling/scheduler.ts';
 import type { CallContext } from '../method.ts';
-import type { Quota } from './quota.ts';
 
 /** A class, because an object literal with accessors would take longer to create than many calls take. */
 export class HttpContext implements CallContext {

@@ -5,8 +5,8 @@
 import type { KnownTransaction, MethodName } from '../../../client/api.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { fault } from '../../errors.ts';
-import { createGroup } from '../../scheduling/scheduler.ts';
+import { fault } from '../../../server/errors.ts';
+import { createGroup } from '../../../server/scheduling/scheduler.ts';
 import { type Dispatcher, invokeMethod } from '../json-rpc.ts';
 import { type CallContext, createReservation, type Params } from '../method.ts';
 

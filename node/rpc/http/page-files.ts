@@ -5,9 +5,9 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { loadScripts } from '../../../explorer/scripts/load.ts';
-import { fault } from '../../errors.ts';
+import { fault } from '../../../server/errors.ts';
+import { sendError } from '../../../server/http/response.ts';
 import type { ContextOf } from './api-routes.ts';
-import { sendError } from './response.ts';
 
 /** Bytes of a file that count as one call. */
 const BYTES_PER_CALL = 64 * 1024;

@@ -9,21 +9,21 @@ import type { PageHandler, PageResponse, Query } from '../../../explorer/page-ha
 import { faultPage, renderPage, routes } from '../../../explorer/routes.ts';
 import { STYLE } from '../../../explorer/style.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../../ledger/types/errors.ts';
-import { cancelled, fault } from '../../errors.ts';
+import type { Guard } from '../../../server/auth/guard.ts';
+import { cancelled, fault } from '../../../server/errors.ts';
+import { beginError, sendError } from '../../../server/http/response.ts';
+import { VERSION } from '../../../server/version.ts';
 import { formatTimestamp } from '../../json.ts';
 import { PROTOCOL_VERSION } from '../../network/hello.ts';
-import { VERSION } from '../../version.ts';
-import type { Guard } from '../auth/guard.ts';
-import { cookieToken, serveSignIn } from '../auth/routes.ts';
 import type { Dispatcher } from '../json-rpc.ts';
 import type { Lag } from '../lag.ts';
 import { type CallContext, LARGE_BYTES } from '../method.ts';
 import type { ChainReader, NodeReader } from '../ports.ts';
 import type { ContextOf } from './api-routes.ts';
+import { cookieToken, serveSignIn } from './auth-routes.ts';
 import { parseMaxBlocksBehind, readiness } from './health.ts';
 import { inProcessClient } from './in-process-client.ts';
 import { servePageFiles } from './page-files.ts';
-import { beginError, sendError } from './response.ts';
 import { workbook } from './workbook.ts';
 
 export interface PagePorts {

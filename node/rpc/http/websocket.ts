@@ -7,18 +7,18 @@
 import type { IncomingMessage } from 'node:http';
 import websocket from '@fastify/websocket';
 import type { FastifyInstance } from 'fastify';
-import { errorText, fault } from '../../errors.ts';
-import { Quota as SharedQuota } from '../../scheduling/quota.ts';
-import { createGroup, type Scheduler } from '../../scheduling/scheduler.ts';
-import { sleep } from '../../scheduling/sleep.ts';
-import { bearerToken } from '../auth/bearer.ts';
-import type { Applicant, Guard } from '../auth/guard.ts';
+import { bearerToken } from '../../../server/auth/bearer.ts';
+import type { Applicant, Guard } from '../../../server/auth/guard.ts';
+import { errorText, fault } from '../../../server/errors.ts';
+import type { Quota } from '../../../server/http/quota.ts';
+import { sendError } from '../../../server/http/response.ts';
+import { Quota as SharedQuota } from '../../../server/scheduling/quota.ts';
+import { createGroup, type Scheduler } from '../../../server/scheduling/scheduler.ts';
+import { sleep } from '../../../server/scheduling/sleep.ts';
 import { type Dispatcher, respond } from '../json-rpc.ts';
 import { type CallContext, LARGE_BYTES } from '../method.ts';
 import type { ServerReporter } from '../ports.ts';
 import { createSubscriptions } from '../subscriptions/subscriber.ts';
-import type { Quota } from './quota.ts';
-import { sendError } from './response.ts';
 
 /**
  * Larger requests have to use HTTP, where the server reserves memory before the body arrives. A WebSocket message is

@@ -5,14 +5,7 @@ import { hasAny, holdingOf, tokens } from '../../../ledger/system/tokens/token.t
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
-import { badAddress } from '../../errors.ts';
-import { formatTimestamp } from '../../json.ts';
-import { accountRecordObject, accountRecordOf } from '../accounts.ts';
-import { HISTORY_COST, HISTORY_ERRORS, HISTORY_NOTE, historyObject, historyPage, historyParams } from '../history.ts';
-import { type Method, method } from '../method.ts';
-import type { ModulePorts, Purpose } from '../module-api.ts';
-import { entriesPage, memoryPage, type Page, pageParams } from '../pagination.ts';
-import type { ChainReader, RecordedTransaction, StateVersion } from '../ports.ts';
+import { badAddress } from '../../../server/errors.ts';
 import {
   addressText,
   amountText,
@@ -27,7 +20,14 @@ import {
   timeText,
   tokenText,
   type ValueOf,
-} from '../schemas.ts';
+} from '../../../server/schemas.ts';
+import { formatTimestamp } from '../../json.ts';
+import { accountRecordObject, accountRecordOf } from '../accounts.ts';
+import { HISTORY_COST, HISTORY_ERRORS, HISTORY_NOTE, historyObject, historyPage, historyParams } from '../history.ts';
+import { type Method, method } from '../method.ts';
+import type { ModulePorts, Purpose } from '../module-api.ts';
+import { entriesPage, memoryPage, type Page, pageParams } from '../pagination.ts';
+import type { ChainReader, RecordedTransaction, StateVersion } from '../ports.ts';
 
 const balanceObject = named(
   'Balance',

@@ -7,18 +7,7 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { BlockId, Height } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { totalSize } from '../../../ledger/types/transaction.ts';
-import { fault, notFinalYet } from '../../errors.ts';
-import { formatTimestamp } from '../../json.ts';
-import { UNINDEXED_MAX } from '../../storage/indexes/non-empty-blocks.ts';
-import { VERSION } from '../../version.ts';
-import { historyObject } from '../history.ts';
-import { tooLarge } from '../json-rpc.ts';
-import type { Lag } from '../lag.ts';
-import { type CallContext, type Method, method } from '../method.ts';
-import { encodeCursor, numericCursor, pageObject, pageParams } from '../pagination.ts';
-import type { BlockSummary, ChainReader, StoredBlock } from '../ports.ts';
-import type { KnownOperations } from '../presentation.ts';
-import { presentCertificate, presentHeader, presentTransaction } from '../presentation.ts';
+import { fault, notFinalYet } from '../../../server/errors.ts';
 import {
   certificateObject,
   chainIdText,
@@ -41,7 +30,18 @@ import {
   transactionIdText,
   transactionObject,
   type ValueOf,
-} from '../schemas.ts';
+} from '../../../server/schemas.ts';
+import { VERSION } from '../../../server/version.ts';
+import { formatTimestamp } from '../../json.ts';
+import { UNINDEXED_MAX } from '../../storage/indexes/non-empty-blocks.ts';
+import { historyObject } from '../history.ts';
+import { tooLarge } from '../json-rpc.ts';
+import type { Lag } from '../lag.ts';
+import { type CallContext, type Method, method } from '../method.ts';
+import { encodeCursor, numericCursor, pageObject, pageParams } from '../pagination.ts';
+import type { BlockSummary, ChainReader, StoredBlock } from '../ports.ts';
+import type { KnownOperations } from '../presentation.ts';
+import { presentCertificate, presentHeader, presentTransaction } from '../presentation.ts';
 import { resumeCall, runInTurn, runWork } from '../work.ts';
 
 const limitsObject = named(

@@ -3,15 +3,25 @@ import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { NODE_ROLES } from '../../../ledger/system/members/network-node.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
+import {
+  heightNumber,
+  keyText,
+  named,
+  note,
+  nullable,
+  oneOf,
+  textLike,
+  timeText,
+  type ValueOf,
+} from '../../../server/schemas.ts';
+import { VERSION } from '../../../server/version.ts';
 import { formatTimestamp } from '../../json.ts';
 import type { MemberRecord } from '../../membership/membership.ts';
 import { MEMBER_STATES } from '../../membership/state.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
-import { VERSION } from '../../version.ts';
 import { memberText } from '../accounts.ts';
 import { type Method, method } from '../method.ts';
 import { memoryPage, pageObject, pageParams } from '../pagination.ts';
-import { heightNumber, keyText, named, note, nullable, oneOf, textLike, timeText, type ValueOf } from '../schemas.ts';
 
 const statusObject = named(
   'NodeLiveness',

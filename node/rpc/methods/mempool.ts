@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import { ok } from '../../../ledger/types/errors.ts';
+import { countNumber, named, note, nullable, timeText } from '../../../server/schemas.ts';
 import { formatTimestamp } from '../../json.ts';
 import { type Method, method } from '../method.ts';
 import type { PoolReader } from '../ports.ts';
-import { countNumber, named, note, nullable, timeText } from '../schemas.ts';
 
 export function mempoolMethods(pool: PoolReader): Method[] {
   return [

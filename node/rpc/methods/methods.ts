@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
 import { ok } from '../../../ledger/types/errors.ts';
+import type { Scheduler } from '../../../server/scheduling/scheduler.ts';
 import type { LogLevel } from '../../log/log.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
-import type { Scheduler } from '../../scheduling/scheduler.ts';
 import { withConsistency } from '../consistency.ts';
 import type { Lag } from '../lag.ts';
 import type { Method } from '../method.ts';

@@ -5,15 +5,6 @@ import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
 import { ok } from '../../../ledger/types/errors.ts';
 import type { PublicKey } from '../../../ledger/types/ids.ts';
-import { LOG_LEVELS } from '../../home/settings.ts';
-import { formatTimestamp, toBase64 } from '../../json.ts';
-import type { LogLevel } from '../../log/log.ts';
-import { PROTOCOL_VERSION } from '../../network/hello.ts';
-import { STANDBY_ROLES } from '../../standby/standby.ts';
-import { VERSION } from '../../version.ts';
-import { type Method, method } from '../method.ts';
-import { encodeCursor, memoryPage, numericCursor, pageObject, pageParams } from '../pagination.ts';
-import type { NodeReader, PeerRecord } from '../ports.ts';
 import {
   base64Text,
   countNumber,
@@ -27,7 +18,16 @@ import {
   textLike,
   timeText,
   type ValueOf,
-} from '../schemas.ts';
+} from '../../../server/schemas.ts';
+import { VERSION } from '../../../server/version.ts';
+import { LOG_LEVELS } from '../../home/settings.ts';
+import { formatTimestamp, toBase64 } from '../../json.ts';
+import type { LogLevel } from '../../log/log.ts';
+import { PROTOCOL_VERSION } from '../../network/hello.ts';
+import { STANDBY_ROLES } from '../../standby/standby.ts';
+import { type Method, method } from '../method.ts';
+import { encodeCursor, memoryPage, numericCursor, pageObject, pageParams } from '../pagination.ts';
+import type { NodeReader, PeerRecord } from '../ports.ts';
 import { getMembers } from './membership.ts';
 
 const consensusObject = v.object({

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { fault } from '../../errors.ts';
+import { fault } from '../../../server/errors.ts';
+import { note } from '../../../server/schemas.ts';
 import { type Method, method } from '../method.ts';
 import type { ChainReader, NodeReader } from '../ports.ts';
-import { note } from '../schemas.ts';
 
 export const promote = (node: Pick<NodeReader, 'standby'>, chain: Pick<ChainReader, 'syncStatus'>): Method =>
   method({

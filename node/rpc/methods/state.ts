@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { fault, responseBacklogFull } from '../../errors.ts';
+import { fault, responseBacklogFull } from '../../../server/errors.ts';
+import { base64Text, extended, heightNumber, note, nullable, stateKeyText } from '../../../server/schemas.ts';
 import { toBase64 } from '../../json.ts';
 import { JOURNAL_BYTES_MAX } from '../../limits.ts';
 import { PageTooLarge } from '../../storage/level/checked-page.ts';
@@ -8,7 +9,6 @@ import { readVersion, recentHeight, resolveVersion } from '../history.ts';
 import { type CallContext, createReservation, type Method, method } from '../method.ts';
 import { listPage, type PageRequest, pageObject, pageParams, presentPage } from '../pagination.ts';
 import type { Prover, StateReader } from '../ports.ts';
-import { base64Text, extended, heightNumber, note, nullable, stateKeyText } from '../schemas.ts';
 import { PROOF_COST } from './tx.ts';
 
 /** How often to read a page of the state again, if a block becomes final meanwhile or it was too large. */

@@ -4,13 +4,7 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../../ledger/types/transaction.ts';
-import { type ErrorCode, errorObject, fault } from '../../errors.ts';
-import type { Admission } from '../../intake/outcomes.ts';
-import { duplicateFault, formatTimestamp, fromBase64, presentFinalReceipt, toBase64 } from '../../json.ts';
-import { type CallContext, type Method, method } from '../method.ts';
-import type { ChainReader, PoolReader, Prover, Submitter } from '../ports.ts';
-import type { KnownOperations } from '../presentation.ts';
-import { presentTransaction } from '../presentation.ts';
+import { type ErrorCode, errorObject, fault } from '../../../server/errors.ts';
 import {
   base64Text,
   countNumber,
@@ -28,7 +22,13 @@ import {
   timeText,
   transactionIdText,
   transactionObject,
-} from '../schemas.ts';
+} from '../../../server/schemas.ts';
+import type { Admission } from '../../intake/outcomes.ts';
+import { duplicateFault, formatTimestamp, fromBase64, presentFinalReceipt, toBase64 } from '../../json.ts';
+import { type CallContext, type Method, method } from '../method.ts';
+import type { ChainReader, PoolReader, Prover, Submitter } from '../ports.ts';
+import type { KnownOperations } from '../presentation.ts';
+import { presentTransaction } from '../presentation.ts';
 import { notFoundFault } from './chain.ts';
 
 export const SUBMIT_TRANSACTIONS_MAX = 1_000;

@@ -1,9 +1,9 @@
 /** Describes the API as an OpenRPC 1.3 document (spec.open-rpc.org), from the schemas that validate its calls. */
 import type { LedgerModule } from '../../../ledger/module/module.ts';
-import { KNOWN_ERRORS } from '../../errors.ts';
-import { VERSION } from '../../version.ts';
+import { KNOWN_ERRORS } from '../../../server/errors.ts';
+import { annotated, annotationsOf, operationObject } from '../../../server/schemas.ts';
+import { VERSION } from '../../../server/version.ts';
 import { isRequired, type Method, unwrapOptional } from '../method.ts';
-import { annotated, annotationsOf, operationObject } from '../schemas.ts';
 import { createSchemaConverter } from './json-schema.ts';
 import { typedOperation } from './payloads.ts';
 import { exampleOf, exampleParams } from './structure.ts';

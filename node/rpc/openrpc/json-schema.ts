@@ -1,7 +1,7 @@
 /** Converts the schemas of the API to JSON Schema, for OpenRPC and OpenAPI. */
 import { type JsonSchema, toJsonSchema } from '@valibot/to-json-schema';
 import type * as v from 'valibot';
-import type { Annotations } from '../schemas.ts';
+import type { Annotations } from '../../../server/schemas.ts';
 
 export interface SchemaConverter {
   /** The named types of all that was converted, for `components.schemas`. */

@@ -15,7 +15,7 @@ import {
   text,
   textLike,
   timeText,
-} from '../schemas.ts';
+} from '../../../server/schemas.ts';
 
 /** `isInput` is for the JSON that callers write: they may leave out what is null, and may add nothing. */
 function objectOf(

@@ -1,7 +1,7 @@
 /** Looks into the schemas of the API, to describe them. */
 import type * as v from 'valibot';
+import { annotationsOf } from '../../../server/schemas.ts';
 import { isRequired, type Method, unwrapOptional } from '../method.ts';
-import { annotationsOf } from '../schemas.ts';
 
 /** The kinds of schemas that the API uses, with their parts. */
 export type Structure =

@@ -3,8 +3,8 @@
  * keeps a decoded block in memory, so only a few may read at a time.
  */
 import type { Height } from '../../../ledger/types/ids.ts';
-import type { CallerId } from '../../scheduling/caller.ts';
-import { FairQueue } from '../../scheduling/fair-queue.ts';
+import type { CallerId } from '../../../server/scheduling/caller.ts';
+import { FairQueue } from '../../../server/scheduling/fair-queue.ts';
 
 export interface BlockRead {
   readonly height: Height;

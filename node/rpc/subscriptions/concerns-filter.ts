@@ -14,7 +14,7 @@ import { isHash, isMemberId, isPublicKey, type MemberId } from '../../../ledger/
 import type { LedgerEvent, Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../../ledger/types/transaction.ts';
-import type { ErrorCode } from '../../errors.ts';
+import type { ErrorCode } from '../../../server/errors.ts';
 import type { StateReader, StateVersion } from '../ports.ts';
 
 /** What the payloads of a module's operations name. */

@@ -4,8 +4,8 @@
  */
 
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
-import type { Slices } from '../../scheduling/scheduler.ts';
-import { sleep } from '../../scheduling/sleep.ts';
+import type { Slices } from '../../../server/scheduling/scheduler.ts';
+import { sleep } from '../../../server/scheduling/sleep.ts';
 import type { ChainReader } from '../ports.ts';
 
 const WAIT_MS = 3_000;

@@ -1,8 +1,8 @@
 /** The subscriptions of a WebSocket connection. */
 
-import { createPermits } from '../../scheduling/scheduler.ts';
-import { LOCAL_WORK } from '../../scheduling/work.ts';
-import type { Quota } from '../http/quota.ts';
+import type { Quota } from '../../../server/http/quota.ts';
+import { createPermits } from '../../../server/scheduling/scheduler.ts';
+import { LOCAL_WORK } from '../../../server/scheduling/work.ts';
 
 /** Readers of old blocks can have a long wait, which must not hold up those of recent ones. */
 export type BlockAge = 'recent' | 'old';

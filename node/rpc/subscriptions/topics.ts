@@ -4,9 +4,6 @@ import * as v from 'valibot';
 import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
-import { formatTimestamp } from '../../json.ts';
-import type { ChainReader } from '../ports.ts';
-import { presentHeader } from '../presentation.ts';
 import {
   addressText,
   countNumber,
@@ -21,7 +18,10 @@ import {
   timeText,
   transactionIdText,
   type ValueOf,
-} from '../schemas.ts';
+} from '../../../server/schemas.ts';
+import { formatTimestamp } from '../../json.ts';
+import type { ChainReader } from '../ports.ts';
+import { presentHeader } from '../presentation.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';
 import { transactionsWithText } from './event-texts.ts';
 import { transactionsByKindOrOutcome } from './transaction-kinds.ts';

@@ -4,7 +4,7 @@ import type { IdentifiedBlock } from '../../../ledger/types/block.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { completeInSlices } from '../../scheduling/scheduler.ts';
+import { completeInSlices } from '../../../server/scheduling/scheduler.ts';
 import type { Level } from '../level/level.ts';
 import type { NameIndex } from '../runs/name-index.ts';
 import { KIND, kindOf, positionOf } from '../runs/names.ts';

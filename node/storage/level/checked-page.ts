@@ -4,7 +4,7 @@
  * page.
  */
 
-import type { Permits } from '../../scheduling/scheduler.ts';
+import type { Permits } from '../../../server/scheduling/scheduler.ts';
 
 interface LimitedIterator<T> {
   readonly limit: number;

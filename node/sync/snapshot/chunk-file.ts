@@ -8,8 +8,8 @@ import { type Chunk, chunkFinder } from '../../../ledger/state/outline.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
+import type { Scheduler } from '../../../server/scheduling/scheduler.ts';
 import { MIB, SNAPSHOT_FRAME_BYTES } from '../../limits.ts';
-import type { Scheduler } from '../../scheduling/scheduler.ts';
 import type { StateEntry } from '../../storage/state-values.ts';
 import { chunkEntries } from '../messages.ts';
 

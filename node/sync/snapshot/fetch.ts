@@ -16,6 +16,7 @@ import type { CertificateRule } from '../../../ledger/types/certificate.ts';
 import { type Decoder, decode, encode } from '../../../ledger/types/codec.ts';
 import type { Header } from '../../../ledger/types/header.ts';
 import type { Height, MemberId, Millis, PublicKey } from '../../../ledger/types/ids.ts';
+import { runInSlices } from '../../../server/scheduling/scheduler.ts';
 import {
   SNAPSHOT_BODIES_MAX,
   SNAPSHOT_CHUNK_ENTRIES_MAX,
@@ -24,7 +25,6 @@ import {
   SNAPSHOT_LEAF_BYTES_MAX,
 } from '../../limits.ts';
 import type { Network } from '../../network/network.ts';
-import { runInSlices } from '../../scheduling/scheduler.ts';
 import type { SnapshotStage } from '../../storage/snapshot-stage.ts';
 import { chunkEntries, expectedBlock, headersBelow, type SyncQuestion, syncQuestion } from '../messages.ts';
 import type { MemberOf } from '../peer-scores.ts';

@@ -13,6 +13,7 @@ import type { CertificateRule } from '../../../ledger/types/certificate.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Height, Millis } from '../../../ledger/types/ids.ts';
+import type { Scheduler } from '../../../server/scheduling/scheduler.ts';
 import {
   NETWORK_MESSAGE_BYTES_MAX,
   SNAPSHOT_AGE_MS,
@@ -21,7 +22,6 @@ import {
   SNAPSHOT_LEAF_BYTES_MAX,
   SNAPSHOT_RESPONSE_BYTES_MAX,
 } from '../../limits.ts';
-import type { Scheduler } from '../../scheduling/scheduler.ts';
 import { certifiedEvidence } from '../../state/finality-evidence.ts';
 import type { StateVersions } from '../../state/state-versions.ts';
 import type { Store } from '../../storage/store.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { type Config, parseConfig } from '../../../node/home/config.ts';
-import { exposureFault, needsCredentials, unencryptedFault } from '../../../node/rpc/auth/exposure.ts';
+import { exposureFault, needsCredentials, unencryptedFault } from '../../../server/auth/exposure.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { type Cluster, DOCKER, startCluster, type Terminal, until } from './cluster.ts';
 import { IMAGE } from './image.ts';

@@ -223,7 +223,7 @@ it('runs the gateways for EPCIS and etcd, and the export', async () => {
   for (const name of ['erp', 'etcd', 'reports']) await north.start(`quorate-${name}`);
 
   await north.follow('Gateways', 1);
-  const document = join(import.meta.dirname, '../../../cli/demo/events/01-orchard-harvest.jsonld');
+  const document = join(import.meta.dirname, '../../../app/demo/events/01-orchard-harvest.jsonld');
   const capture = `-H 'Content-Type: application/json' --data-binary @${document}`;
   const bearer = '-H "Authorization: Bearer $(cat packing-line.token)"';
   expect(await north.call('quorate-erp', 7500, '/capture', capture)).toMatch(/ 401$/);

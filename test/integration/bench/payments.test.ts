@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { MODULES } from '../../../app/rules.ts';
 import { sourceOf } from '../../../ledger/build.ts';
 import { createChain } from '../../../ledger/chain.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
@@ -8,7 +9,6 @@ import { rulesOf } from '../../../ledger/genesis/genesis.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { transaction } from '../../../ledger/types/transaction.ts';
-import { MODULES } from '../../../modules/rules.ts';
 import { VALID_MS } from '../../bench/load.ts';
 import type { Sign } from '../../bench/packed-transactions.ts';
 import { packTransfers } from '../../bench/packed-transfers.ts';

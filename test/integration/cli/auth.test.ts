@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { examineAccess } from '../../../cli/doctor/access.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { configText, loadConfig, parseConfig } from '../../../node/home/config.ts';
-import { exposureFault, unencryptedFault } from '../../../node/rpc/auth/exposure.ts';
-import { namesIn, revokedDirectory } from '../../../node/rpc/auth/local-tokens.ts';
-import { inheritAccess, relateHomes } from '../../../node/rpc/auth/related-homes.ts';
+import { inheritAccess, relateHomes } from '../../../node/home/related-homes.ts';
+import { exposureFault, unencryptedFault } from '../../../server/auth/exposure.ts';
+import { namesIn, revokedDirectory } from '../../../server/auth/local-tokens.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { runCli } from '../../unit/cli/run.ts';
 

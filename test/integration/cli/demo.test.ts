@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFil
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { CHAPTERS, MISTAKE } from '../../../cli/demo/chapters.ts';
-import { checkDemoDirectory, removeEarlier, writeMarker } from '../../../cli/demo/directory.ts';
-import { ORGANISATIONS } from '../../../cli/demo/participants.ts';
+import { CHAPTERS, MISTAKE } from '../../../app/demo/chapters.ts';
+import { checkDemoDirectory, removeEarlier, writeMarker } from '../../../app/demo/directory.ts';
+import { ORGANISATIONS } from '../../../app/demo/participants.ts';
 import { choosePorts } from '../../../cli/network/ports.ts';
 import { createSupplyLedger, split } from '../../modules/supply/rules/harness.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
@@ -15,7 +15,7 @@ const root = temporaryDirectory();
 
 describe('the scenario of the demo', () => {
   const prefixes = Object.fromEntries(ORGANISATIONS.map(({ id, gs1Prefix }) => [id, [gs1Prefix]]));
-  const eventsOf = (file: string) => split(readFileSync(new URL(`../../../cli/demo/events/${file}`, import.meta.url)));
+  const eventsOf = (file: string) => split(readFileSync(new URL(`../../../app/demo/events/${file}`, import.meta.url)));
 
   it('is recorded without notices or alerts, up to the last event, which is refused', () => {
     const on = createSupplyLedger(prefixes);
@@ -36,8 +36,8 @@ describe('the scenario of the demo', () => {
     });
   });
 
-  it('uses every document in cli/demo/events', () => {
-    const files = readdirSync(new URL('../../../cli/demo/events', import.meta.url)).sort();
+  it('uses every document in app/demo/events', () => {
+    const files = readdirSync(new URL('../../../app/demo/events', import.meta.url)).sort();
     expect([...CHAPTERS, MISTAKE].map(each => each.file)).toEqual(files);
   });
 });

@@ -9,11 +9,11 @@ import { PROGRAM } from '../../unit/cli/run.ts';
 
 const root = join(temporaryDirectory(), 'a folder');
 beforeAll(() => {
-  for (const each of ['cli/main.ts', 'program/main.js', 'ledger/types/ids.ts', 'package.json']) write(each, 10);
+  for (const each of ['app/main.ts', 'program/main.js', 'ledger/types/ids.ts', 'package.json']) write(each, 10);
   age('program/main.js', 15);
   copyFileSync(PROGRAM, join(root, 'cli/quorate.js'));
   age('cli/quorate.js', 10);
-  for (const each of ['cli', 'ledger', 'ledger/types']) age(each, 10);
+  for (const each of ['app', 'cli', 'ledger', 'ledger/types']) age(each, 10);
 });
 
 /** Makes a path look as if it was written so many minutes ago. */
@@ -38,24 +38,24 @@ const run = (args: readonly string[] = [], flags: readonly string[] = [], env: N
   });
 
 it('runs the bundle if no source is newer, and the sources for commands and options that need them', () => {
-  expect(run()).toBe('cli/main.ts');
+  expect(run()).toBe('app/main.ts');
   age('program/main.js', 5);
   expect(run()).toBe('program/main.js');
-  expect(run(['--json', 'bench'])).toBe('cli/main.ts');
-  expect(run([], ['--inspect-port=0'])).toBe('cli/main.ts');
+  expect(run(['--json', 'bench'])).toBe('app/main.ts');
+  expect(run([], ['--inspect-port=0'])).toBe('app/main.ts');
   age('ledger/types/ids.ts', 4);
-  expect(run()).toBe('cli/main.ts');
+  expect(run()).toBe('app/main.ts');
   age('ledger/types/ids.ts', 6);
   expect(run()).toBe('program/main.js');
   // Deleting a file changes the time of its folder.
   age('ledger/types', 4);
-  expect(run()).toBe('cli/main.ts');
-  rmSync(join(root, 'cli/main.ts'));
+  expect(run()).toBe('app/main.ts');
+  rmSync(join(root, 'app/main.ts'));
   expect(run()).toBe('program/main.js');
 });
 
 it('starts and verifies a node with its memory settings, also if options are in front of the command', () => {
-  rmSync(join(root, 'cli/main.ts'), { force: true });
+  rmSync(join(root, 'app/main.ts'), { force: true });
   writeFileSync(
     join(root, 'program/main.js'),
     'export const main = () => process.stdout.write(String(process.execArgv));',

@@ -15,6 +15,7 @@ import {
 import { fromBase64, toBase64, transactionFile } from '../../../client/transactions/transaction-file.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
 import { genesisId } from '../../../ledger/genesis/genesis.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -23,7 +24,6 @@ import type { ChainId } from '../../../ledger/types/ids.ts';
 import { encodeTransaction, type Operation, transaction } from '../../../ledger/types/transaction.ts';
 import { open } from '../../../modules/deals/rules/open.ts';
 import { setAside } from '../../../modules/deals/rules/set-aside.ts';
-import { put } from '../../../modules/kv/rules/put.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { PROGRAM, runCli, spawnCli } from '../../unit/cli/run.ts';

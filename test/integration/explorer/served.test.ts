@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { routes } from '../../../explorer/routes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { fault } from '../../../node/errors.ts';
+import { fault } from '../../../server/errors.ts';
 import { PALLET } from '../../modules/supply/rules/ids.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { rpcServer } from '../../unit/node/rpc/harness.ts';

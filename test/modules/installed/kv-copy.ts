@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const RULES: string = join(import.meta.dirname, '../../../modules/kv/rules');
+const RULES: string = join(import.meta.dirname, '../../../ledger/system/kv');
 
 /**
  * Writes them into `folder`. Only the imports differ, and the name in kinds and state keys. A module is not told the

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { main } from '../../../cli/main.ts';
+import { main } from '../../../app/main.ts';
 
 export const PROGRAM = join(import.meta.dirname, '../../../cli/quorate.js');
 

@@ -1,6 +1,7 @@
 /** A node of a ledger in memory that answers the calls of the deal client with the real methods of the API. */
 
 import { expect } from 'vitest';
+import { MODULES } from '../../../app/rules.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { identify } from '../../../ledger/crypto/ids.ts';
 import { genesis, genesisId } from '../../../ledger/genesis/genesis.ts';
@@ -12,13 +13,12 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import { transaction } from '../../../ledger/types/transaction.ts';
 import { dealsApi } from '../../../modules/deals/api.ts';
-import { MODULES } from '../../../modules/rules.ts';
 import { tokensApi } from '../../../modules/tokens/api/index.ts';
-import { fault } from '../../../node/errors.ts';
 import { accountMethods } from '../../../node/rpc/methods/account.ts';
 import { stateMethods } from '../../../node/rpc/methods/state.ts';
 import { txMethods } from '../../../node/rpc/methods/tx.ts';
 import type { ChainReader, Prover, RecordedTransaction, StateReader, Submitter } from '../../../node/rpc/ports.ts';
+import { fault } from '../../../server/errors.ts';
 import type { ProvingLedger, Recorded } from '../ledger/proving-ledger.ts';
 import { unlimited } from '../node/rpc/context.ts';
 

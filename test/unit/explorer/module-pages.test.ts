@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../app/pages.ts';
 import { html } from '../../../explorer/html.ts';
 import type { ModulePages, Modules } from '../../../explorer/module-pages.ts';
 import { type HtmlPage, page, type Query } from '../../../explorer/page-handler.ts';
 import { faultPage, renderPage, routes } from '../../../explorer/routes.ts';
 import { membersPages } from '../../../modules/members/pages/module.ts';
-import { MODULE_PAGES } from '../../../modules/pages.ts';
 import { tokensPages } from '../../../modules/tokens/pages/module.ts';
 import { addressOf, transferOf } from '../node/rpc/ledger.ts';
 import { createTestLedger } from './test-ledger.ts';

@@ -1,5 +1,5 @@
 import type { RpcCall } from '../../../explorer/page-handler.ts';
-import { idempotencyKey } from '../../../modules/kv/rules/idempotency.ts';
+import { idempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
 import { addressOf } from '../node/rpc/ledger.ts';
 import { pages } from './visit.ts';
 

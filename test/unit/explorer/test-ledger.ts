@@ -1,7 +1,7 @@
+import { MODULE_APIS } from '../../../app/api.ts';
 import type { FoundEvent, KeyChange, MethodName, Methods } from '../../../client/api.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { MODULE_APIS } from '../../../modules/api.ts';
 import { inProcessClient } from '../../../node/rpc/http/in-process-client.ts';
 import { methods } from '../../../node/rpc/methods/methods.ts';
 import type { OrderedReader } from '../../../node/rpc/ports.ts';

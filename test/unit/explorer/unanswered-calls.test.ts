@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { MethodName } from '../../../client/api.ts';
 import type { Query, RpcCall } from '../../../explorer/page-handler.ts';
 import { faultPage, routes } from '../../../explorer/routes.ts';
-import { fault } from '../../../node/errors.ts';
+import { fault } from '../../../server/errors.ts';
 import { SERIAL } from '../../modules/supply/rules/ids.ts';
 import { addressOf, DEAL_IDS, transferOf } from '../node/rpc/ledger.ts';
 import { createTestLedger, failing } from './test-ledger.ts';

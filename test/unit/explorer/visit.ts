@@ -1,13 +1,13 @@
 /** Shows pages as a node does. */
 
 import { expect } from 'vitest';
+import { MODULE_PAGES } from '../../../app/pages.ts';
 import type { Html } from '../../../explorer/html.ts';
 import type { Operation } from '../../../explorer/module-pages.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import type { PageResponse, Query, RpcCall } from '../../../explorer/page-handler.ts';
 import { renderPage, routes } from '../../../explorer/routes.ts';
 import { detailOf, type OperationDetail } from '../../../explorer/transaction-words.ts';
-import { MODULE_PAGES } from '../../../modules/pages.ts';
 import { addressOf } from '../node/rpc/ledger.ts';
 
 const asOf = '2026-01-02T03:04:05.000Z';

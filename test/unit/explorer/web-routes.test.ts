@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../app/pages.ts';
 import type { KnownTransaction } from '../../../client/api.ts';
 import { Html, html } from '../../../explorer/html.ts';
 import { fetchNames } from '../../../explorer/names.ts';
 import type { Query, RpcCall } from '../../../explorer/page-handler.ts';
 import { faultPage, renderPage } from '../../../explorer/routes.ts';
 import { transactionInBlock } from '../../../explorer/transaction-words.ts';
+import { TTL_MS_MAX } from '../../../ledger/system/kv/key-value.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { TTL_MS_MAX } from '../../../modules/kv/rules/key-value.ts';
-import { MODULE_PAGES } from '../../../modules/pages.ts';
 import { encodeCursor } from '../../../node/rpc/pagination.ts';
 import { PALLET, SERIAL } from '../../modules/supply/rules/ids.ts';
 import { addressOf, DEAL_IDS, transferOf } from '../node/rpc/ledger.ts';

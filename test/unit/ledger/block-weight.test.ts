@@ -1,10 +1,15 @@
 /** The limits on the weight of a transaction and of a block: docs/protocol/transactions.md, "Limits on effects". */
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { findOperation, operationKinds } from '../../../app/rules.ts';
 import { sourceOf } from '../../../ledger/build.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
 import { type Context, done, refuse, weigh } from '../../../ledger/module/operation.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { treeFrom } from '../../../ledger/state/tree.ts';
+import { check } from '../../../ledger/system/kv/check.ts';
+import { remove } from '../../../ledger/system/kv/delete.ts';
+import { ABSENT, VALUE_BYTES_MAX } from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { moveAccount } from '../../../ledger/system/members/move-account.ts';
 import { AMOUNT_MAX, holdings } from '../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
@@ -16,11 +21,6 @@ import type { Operation } from '../../../ledger/types/transaction.ts';
 import { REMOTE_PROOF_BYTES_MAX } from '../../../modules/deals/rules/remote-ledgers.ts';
 import { settle } from '../../../modules/deals/rules/settle.ts';
 import { trust } from '../../../modules/deals/rules/trust.ts';
-import { check } from '../../../modules/kv/rules/check.ts';
-import { remove } from '../../../modules/kv/rules/delete.ts';
-import { ABSENT, VALUE_BYTES_MAX } from '../../../modules/kv/rules/key-value.ts';
-import { put } from '../../../modules/kv/rules/put.ts';
-import { findOperation, operationKinds } from '../../../modules/rules.ts';
 import {
   alice,
   applyTransactions,

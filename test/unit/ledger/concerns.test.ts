@@ -5,6 +5,10 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { findRefusal } from '../../../app/rules.ts';
+import { check } from '../../../ledger/system/kv/check.ts';
+import { ABSENT } from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { addPrefix } from '../../../ledger/system/members/add-prefix.ts';
 import { updateAccount } from '../../../ledger/system/members/update-account.ts';
 import { updateMember } from '../../../ledger/system/members/update-member.ts';
@@ -18,10 +22,6 @@ import type { Operation } from '../../../ledger/types/transaction.ts';
 import { open } from '../../../modules/deals/rules/open.ts';
 import { setAside } from '../../../modules/deals/rules/set-aside.ts';
 import { trust } from '../../../modules/deals/rules/trust.ts';
-import { check } from '../../../modules/kv/rules/check.ts';
-import { ABSENT } from '../../../modules/kv/rules/key-value.ts';
-import { put } from '../../../modules/kv/rules/put.ts';
-import { findRefusal } from '../../../modules/rules.ts';
 import { capture } from '../../../modules/supply/rules/capture.ts';
 import { event, type Fields, GS1_CONTEXT } from '../../modules/supply/rules/harness.ts';
 import {

@@ -3,6 +3,7 @@ import { clipConcerns, createEventCollector } from '../../../ledger/event-collec
 import { executeBlock } from '../../../ledger/execute.ts';
 import { done } from '../../../ledger/module/operation.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { rotateKeys } from '../../../ledger/system/members/rotate-keys.ts';
 import { updateAccount } from '../../../ledger/system/members/update-account.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
@@ -12,7 +13,6 @@ import type { ChainId, TransactionId } from '../../../ledger/types/ids.ts';
 import { receipt } from '../../../ledger/types/receipt.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
-import { put } from '../../../modules/kv/rules/put.ts';
 import {
   alice,
   applyTransactions,

@@ -3,6 +3,7 @@
  */
 
 import { publicKeyOf } from '#crypto';
+import { MODULES } from '../../../app/rules.ts';
 import { balanceDirection } from '../../../client/reading/balance-change.ts';
 import type { Rules } from '../../../ledger/admission.ts';
 import type { BlockState } from '../../../ledger/block-state.ts';
@@ -34,7 +35,6 @@ import type { IdentifiedTransaction, Operation } from '../../../ledger/types/tra
 import { blockHashes, summaries } from '../../../modules/evm/rules/headers.ts';
 import { PREDEPLOYS } from '../../../modules/evm/rules/predeploys.ts';
 import { codes, evmAccounts } from '../../../modules/evm/rules/state.ts';
-import { MODULES } from '../../../modules/rules.ts';
 import { admit } from '../../../modules/supply/rules/admit.ts';
 import { recordBlock, recordGenesis } from '../../rules/recorder.ts';
 

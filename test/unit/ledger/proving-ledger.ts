@@ -2,6 +2,8 @@
  * A ledger with one transaction in each block that creates proofs like a node. For tests of what one ledger accepts
  * from another.
  */
+
+import { MODULES } from '../../../app/rules.ts';
 import { createTransactionBody, signTransaction } from '../../../client/transactions/transaction.ts';
 import type { BlockState } from '../../../ledger/block-state.ts';
 import { sourceOf } from '../../../ledger/build.ts';
@@ -30,7 +32,6 @@ import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../../ledger/types/transaction.ts';
 import type { ValidatorSet } from '../../../ledger/types/validator.ts';
 import type { remoteGenesis } from '../../../modules/deals/rules/remote-ledgers.ts';
-import { MODULES } from '../../../modules/rules.ts';
 import { recordBlock, recordGenesis } from '../../rules/recorder.ts';
 import { declarationsAfter } from './declaring.ts';
 import {

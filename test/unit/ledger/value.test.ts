@@ -11,6 +11,9 @@ import { appendLeaf, completeNodes, EMPTY_FRONTIER, frontierRoot, inclusionOf } 
 import { genesisBlock } from '../../../ledger/genesis/block.ts';
 import { buildStateProof } from '../../../ledger/proof/build.ts';
 import { treeFrom, treeRoot, update } from '../../../ledger/state/tree.ts';
+import { remove } from '../../../ledger/system/kv/delete.ts';
+import { ABSENT } from '../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import { moveCountOf } from '../../../ledger/system/members/consent.ts';
 import { moveAccount } from '../../../ledger/system/members/move-account.ts';
 import { bond } from '../../../ledger/system/staking/bond.ts';
@@ -49,9 +52,6 @@ import { open } from '../../../modules/deals/rules/open.ts';
 import { setAside } from '../../../modules/deals/rules/set-aside.ts';
 import { settle } from '../../../modules/deals/rules/settle.ts';
 import { trust } from '../../../modules/deals/rules/trust.ts';
-import { remove } from '../../../modules/kv/rules/delete.ts';
-import { ABSENT } from '../../../modules/kv/rules/key-value.ts';
-import { put } from '../../../modules/kv/rules/put.ts';
 import {
   alice,
   applyTransactions,

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import { MODULE_APIS } from '../../../app/api.ts';
+import { MODULES } from '../../../app/rules.ts';
 import type { Chain } from '../../../ledger/chain.ts';
 import { type Genesis, genesisId } from '../../../ledger/genesis/genesis.ts';
-import { MODULE_APIS } from '../../../modules/api.ts';
-import { MODULES } from '../../../modules/rules.ts';
 import { indexesOf } from '../../../node/rpc/module-api.ts';
 import { resumeChain } from '../../../node/state/resume.ts';
 import { openStateCache } from '../../../node/state/state-cache.ts';

@@ -1,8 +1,8 @@
 /** As much of Solidity's ABI as the native contracts need. */
 import type { Context } from '../../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, EMPTY, fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
-import { Unanswered } from '../../../supply/rules/queries/answers.ts';
-import type { Reader } from '../../../supply/rules/queries/reader.ts';
+import { Unanswered } from '../../../supply/rules/recall/answers.ts';
+import type { Reader } from '../../../supply/rules/recall/reader.ts';
 import { bytesOf, hexOf } from '../addresses.ts';
 import type { Hex, Log, NativeCall, NativeResult } from '../port.ts';
 

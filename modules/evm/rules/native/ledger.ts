@@ -4,8 +4,8 @@ import { membersRecalling } from '../../../supply/rules/custody/recall-statement
 import { classUriOf, type Id } from '../../../supply/rules/epcis/epc-id.ts';
 import { itemLot } from '../../../supply/rules/items/item.ts';
 import { heldBy, insideOf, type Place } from '../../../supply/rules/items/place.ts';
-import { amountIn, askedId, askedName, holderIn, wasDeliveredIn } from '../../../supply/rules/queries/answers.ts';
-import { isRecalledIn, searchRecalls } from '../../../supply/rules/queries/recall-verdict.ts';
+import { amountIn, askedId, askedName, holderIn, wasDeliveredIn } from '../../../supply/rules/recall/answers.ts';
+import { isRecalledIn, searchRecalls } from '../../../supply/rules/recall/recall-verdict.ts';
 import type { NativeCall, NativeResult, Weigh } from '../port.ts';
 import { memberOf } from '../state.ts';
 import { type Arguments, dispatch, type NativeContext, Reverted, returnText, returnWord } from './abi.ts';

@@ -5,11 +5,11 @@
 
 import { type Json, writeJson } from '../../../../ledger/types/json.ts';
 import { formatTimestamp } from '../../../../node/module.ts';
+import { EPCIS_CONTEXT, EVENT_IGNORE_FIELDS, QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
 import { conflicts } from '../../rules/conflicts/conflict.ts';
-import { EPCIS_CONTEXT, EVENT_IGNORE_FIELDS, QUORATE_NAMESPACE } from '../../rules/epcis/document.ts';
 import { hashUri } from '../../rules/epcis/event-hash.ts';
 import { fieldIri } from '../../rules/epcis/json-ld-context.ts';
-import type { Reader } from '../../rules/queries/reader.ts';
+import type { Reader } from '../../rules/recall/reader.ts';
 import { declarationRecords, eventRecords } from '../../rules/record.ts';
 import type { FoundEvent } from '../event-search.ts';
 

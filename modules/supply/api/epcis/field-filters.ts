@@ -6,9 +6,9 @@
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { isJsonArray, isJsonNumber, isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
 import { parameterError } from '../../../../node/module.ts';
-import { QUORATE_NAMESPACE } from '../../rules/epcis/document.ts';
+import { QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
+import type { CapturedEvent } from '../../queries/captured-events.ts';
 import { expandCompact, fieldIri, SCHEMES, type Terms } from '../../rules/epcis/json-ld-context.ts';
-import type { CapturedEvent } from '../../rules/queries/captured-events.ts';
 import { parseDisposition, parseErrorReason, parseEventId, parseMeasurement, wordParser } from '../event-filters.ts';
 import type { Condition } from '../event-search.ts';
 import { ANY, compareValues, type Kind, numeric, TIME, text, URI, type Value, word } from './event-values.ts';

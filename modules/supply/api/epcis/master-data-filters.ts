@@ -1,13 +1,13 @@
 /** The query parameters of EPCIS 2.0 (§8.2.7.1) that look at the master data of what an event names. */
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { parameterError } from '../../../../node/module.ts';
+import { attributeText, descriptionsInForce } from '../../queries/master-data/lookup.ts';
+import { attributeUri } from '../../queries/master-data/vocabularies.ts';
+import { termsOf } from '../../queries/search-terms.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
 import type { Terms } from '../../rules/epcis/json-ld-context.ts';
 import type { Attribute } from '../../rules/master-data/describe.ts';
-import { attributeText, descriptionsInForce } from '../../rules/master-data/lookup.ts';
-import { attributeUri } from '../../rules/master-data/vocabularies.ts';
-import type { Reader } from '../../rules/queries/reader.ts';
-import { termsOf } from '../../rules/queries/search-terms.ts';
+import type { Reader } from '../../rules/recall/reader.ts';
 import type { Condition } from '../event-search.ts';
 
 /** The fields whose values can have master data, with the search terms that have these values. */

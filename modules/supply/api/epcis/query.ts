@@ -7,7 +7,7 @@ import { encodeCursor, PAGE_ITEMS_MAX, parameterError, parsePeriod } from '../..
 import { expandCompact, readContext, type Terms } from '../../rules/epcis/json-ld-context.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import { BUSINESS_TRANSACTION, SOURCE_DESTINATION, wordUri } from '../../rules/epcis/vocabulary.ts';
-import type { Reader } from '../../rules/queries/reader.ts';
+import type { Reader } from '../../rules/recall/reader.ts';
 import {
   parseBizStep,
   parseDisposition,

@@ -26,10 +26,10 @@ import {
 } from '../../../../node/module.ts';
 import { eventIndex } from '../../indexes/event-index.ts';
 import { supplyIndex } from '../../indexes/supply-index.ts';
+import { heightsOf } from '../../queries/events.ts';
 import { readRecorded } from '../../rules/epcis/event.ts';
 import { EVENT_TYPES } from '../../rules/epcis/fields.ts';
 import { BIZ_STEP, DISPOSITION } from '../../rules/epcis/vocabulary.ts';
-import { heightsOf } from '../../rules/queries/events.ts';
 import {
   parseBizStep,
   parseDisposition,

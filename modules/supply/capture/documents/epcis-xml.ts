@@ -6,7 +6,7 @@
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
-import { EPCIS_CONTEXT, QUORATE_NAMESPACE, skippedNotices } from '../../rules/epcis/document.ts';
+import { EPCIS_CONTEXT, QUORATE_NAMESPACE, skippedNotices } from '../../client/epcis-document.ts';
 import {
   ERROR_DECLARATION,
   EVENT_GROUPS,

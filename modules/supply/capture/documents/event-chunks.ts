@@ -10,8 +10,8 @@ import { transactionText } from '../../../../client/transactions/transaction-fil
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import { isJsonArray, isJsonObject, type JsonObject, parseJson, writeJson } from '../../../../ledger/types/json.ts';
 import { DIGESTS } from '../../client/concealed-event.ts';
+import type { SplitEvent } from '../../client/epcis-document.ts';
 import { EVENT_BYTES_MAX } from '../../rules/capture.ts';
-import type { SplitEvent } from '../../rules/epcis/document.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
 import { readEvent } from '../../rules/epcis/event.ts';
 import { eventRecords } from '../../rules/record.ts';

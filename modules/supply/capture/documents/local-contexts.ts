@@ -1,6 +1,6 @@
 import { readTextBytes, usageError } from '../../../../cli/module.ts';
 import { isJsonArray, isJsonObject, type Json, jsonErrorText, parseJson } from '../../../../ledger/types/json.ts';
-import { DOCUMENT_BYTES_MAX } from '../../rules/epcis/document.ts';
+import { DOCUMENT_BYTES_MAX } from '../../client/epcis-document.ts';
 import { EVENT_FIELDS } from '../../rules/epcis/fields.ts';
 
 /** The `@context` of each copy, by the URL that it stands for. */

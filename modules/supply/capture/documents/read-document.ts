@@ -5,7 +5,7 @@ import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { parseJson, writeJson } from '../../../../ledger/types/json.ts';
 import { parseDocument } from '../../client/epcis.ts';
-import { DOCUMENT_BYTES_MAX, type SplitDocument } from '../../rules/epcis/document.ts';
+import { DOCUMENT_BYTES_MAX, type SplitDocument } from '../../client/epcis-document.ts';
 import { convertXml } from './epcis-xml.ts';
 import { inlineContexts, type LocalContexts } from './local-contexts.ts';
 

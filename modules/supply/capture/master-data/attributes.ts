@@ -6,11 +6,11 @@
 import { unescape as percentDecoded } from 'node:querystring';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { isJsonArray, isJsonObject, type Json, parseJson, writeJson } from '../../../../ledger/types/json.ts';
-import { EPCIS_CONTEXT } from '../../rules/epcis/document.ts';
+import { EPCIS_CONTEXT } from '../../client/epcis-document.ts';
+import { attributeUri, CBV_ATTRIBUTES, VOCABULARY_TYPES } from '../../queries/master-data/vocabularies.ts';
 import { canonicalUri, digitsOf } from '../../rules/epcis/epc-id.ts';
 import { readContext } from '../../rules/epcis/json-ld-context.ts';
 import type { Attribute, VocabularyElement } from '../../rules/master-data/describe.ts';
-import { attributeUri, CBV_ATTRIBUTES, VOCABULARY_TYPES } from '../../rules/master-data/vocabularies.ts';
 
 const wordsIn = (text: string): readonly string[] => text.trim().split(/\s+/);
 

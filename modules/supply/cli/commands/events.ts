@@ -9,7 +9,7 @@ import {
   table,
   withPeriodOptions,
 } from '../../../../cli/module.ts';
-import { parseScannedId } from '../../rules/epcis/barcode.ts';
+import { parseScannedId } from '../../queries/barcode.ts';
 import { foundEventRow } from '../format.ts';
 import { fetchNames } from '../master-data/names.ts';
 

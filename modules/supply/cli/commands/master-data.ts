@@ -31,10 +31,10 @@ import {
   refusedElementText,
 } from '../../capture/master-data/record.ts';
 import { attributesOption, checkRulesVersion, contextOption } from '../../capture/options.ts';
-import { parseScannedId } from '../../rules/epcis/barcode.ts';
+import { parseScannedId } from '../../queries/barcode.ts';
+import { CBV_ATTRIBUTES } from '../../queries/master-data/vocabularies.ts';
 import { CANONICAL_DOMAIN } from '../../rules/epcis/epc-id.ts';
 import type { VocabularyElement } from '../../rules/master-data/describe.ts';
-import { CBV_ATTRIBUTES } from '../../rules/master-data/vocabularies.ts';
 import { parseMasterData } from '../master-data/table.ts';
 
 interface DescribeOptions extends PassphraseOptions {

@@ -2,7 +2,7 @@
 import { halfWidth, numberReader } from '../../../../cli/module.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { parseTime } from '../../../../ledger/types/timestamp.ts';
-import { CBV_ATTRIBUTES } from '../../rules/master-data/vocabularies.ts';
+import { CBV_ATTRIBUTES } from '../../queries/master-data/vocabularies.ts';
 
 /** Returns the value of a cell that is not empty. */
 export type CellReader = (cell: string) => Result<string, Pick<Fault, 'message' | 'hint'>>;

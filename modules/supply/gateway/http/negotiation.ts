@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import Negotiator from 'negotiator';
 import { VERSION } from '../../../../cli/module-server.ts';
-import { QUORATE_NAMESPACE } from '../../rules/epcis/document.ts';
+import { QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
 import { type Headers, notAcceptable } from './answer.ts';
 
 const STANDARD_VERSION = '2.0.0';

@@ -1,5 +1,5 @@
 /** The resources that are views of the ledger: events, and the types, things, steps and places that they name. */
-import { EPCIS_CONTEXT } from '../../rules/epcis/document.ts';
+import { EPCIS_CONTEXT } from '../../client/epcis-document.ts';
 import { EVENT_TYPES } from '../../rules/epcis/fields.ts';
 import { type Answer, type Headers, jsonAnswer, notFound, type Refusal } from '../http/answer.ts';
 import { epcFormatOf, headerOf } from '../http/negotiation.ts';

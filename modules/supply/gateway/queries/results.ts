@@ -1,6 +1,6 @@
 /** Turns the pages of nodes into the documents that clients get. */
 import { isJsonArray, isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
-import { EPCIS_CONTEXT, QUORATE_NAMESPACE } from '../../rules/epcis/document.ts';
+import { EPCIS_CONTEXT, QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
 import { type EventsPage, objectAt, RESULTS_BODY } from './repository.ts';

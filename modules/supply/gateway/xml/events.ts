@@ -1,6 +1,6 @@
 /** Writes events in the XML of EPCIS 2.0, so that reading them again gives the same hashes. */
 import { isJsonArray, isJsonNumber, isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
-import { QUORATE_NAMESPACE } from '../../rules/epcis/document.ts';
+import { QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
 import { ERROR_DECLARATION, EVENT_GROUPS, type EventType, type Field, type Scalar } from '../../rules/epcis/fields.ts';
 import { expandCompact, extensionKey, readContext } from '../../rules/epcis/json-ld-context.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';

@@ -21,7 +21,7 @@ import {
   utcText,
 } from '../../../../explorer/module.ts';
 import { additionsOf, termText } from '../../client/event-additions.ts';
-import { lastPart } from '../../rules/queries/search-terms.ts';
+import { lastPart } from '../../queries/search-terms.ts';
 import { type Issuers, issuerOf } from './issuers.ts';
 import { cbvText, cbvWord, documentText, itemLabelHtml, unitText } from './labels.ts';
 import { itemLink, memberText, orderLink, placeLink, stepLink, type Thing, thingLink } from './links.ts';

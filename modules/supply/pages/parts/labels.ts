@@ -2,7 +2,7 @@
 
 import { type Html, html, type Part } from '../../../../explorer/module.ts';
 import { UNIT_SYMBOLS } from '../../client/units.ts';
-import { linkOfLabel, linkOfScan } from '../../rules/epcis/barcode.ts';
+import { linkOfLabel, linkOfScan } from '../../queries/barcode.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../../rules/epcis/epc-id.ts';
 import { nameBefore } from './master-names.ts';
 

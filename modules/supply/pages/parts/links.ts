@@ -2,8 +2,8 @@
 
 import type { Methods } from '../../../../client/api.ts';
 import { type Html, html, link, type Part, pageUrl, short } from '../../../../explorer/module.ts';
+import { lastPart } from '../../queries/search-terms.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
-import { lastPart } from '../../rules/queries/search-terms.ts';
 import { cbvText, cbvWord, isPlace, itemLabelHtml, quantityText } from './labels.ts';
 
 export const itemUrl = (id: string): string => pageUrl('/item', { id: canonicalUri(id) });

@@ -2,7 +2,7 @@
 
 import { capitalize, chart, charts, type Part, paragraph } from '../../../../explorer/module.ts';
 import { termText } from '../../client/event-additions.ts';
-import { lastPart } from '../../rules/queries/search-terms.ts';
+import { lastPart } from '../../queries/search-terms.ts';
 import type { EventSummary, Reading } from './event.ts';
 
 /** A sender can report as many properties and values as fit into its events. */

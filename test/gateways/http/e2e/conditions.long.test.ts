@@ -8,7 +8,7 @@ import { publicKeyOf } from '#crypto';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
 import { runningPid } from '../../../../cli/network/process.ts';
 import { ROLES } from '../../../../ledger/module/operation.ts';
-import type { Scope } from '../../../../node/rpc/auth/scopes.ts';
+import type { Scope } from '../../../../server/auth/scopes.ts';
 import { runCommand, startUserNetwork } from '../../../e2e/command-line.ts';
 import {
   createTestNetwork,

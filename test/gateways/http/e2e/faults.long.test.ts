@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { withIdempotencyNames } from '../../../../client/idempotency/event-names.ts';
+import { sendOperations } from '../../../../client/idempotency/send.ts';
 import { blocksFrom } from '../../../../client/reading/block-stream.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
+import { remove } from '../../../../ledger/system/kv/delete.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { withIdempotencyNames } from '../../../../modules/kv/client/event-names.ts';
-import { sendOperations } from '../../../../modules/kv/client/send.ts';
-import { remove } from '../../../../modules/kv/rules/delete.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import { kill, SENDER_BASE_UNITS, start, startTestNetwork } from '../../../e2e/network.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
 import { callGateway, payment, planFor, startGateway, tokenFor } from './gateway.ts';

@@ -10,8 +10,8 @@ import { encryptKeys } from '../../../../client/wallet/key-file.ts';
 import { walletFromSecret } from '../../../../client/wallet/wallet.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { authKeyPath, loadAuthKey, signToken } from '../../../../node/rpc/auth/local-tokens.ts';
-import type { Scope } from '../../../../node/rpc/auth/scopes.ts';
+import { authKeyPath, loadAuthKey, signToken } from '../../../../server/auth/local-tokens.ts';
+import type { Scope } from '../../../../server/auth/scopes.ts';
 import { createKey } from '../../../../server/key-file.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../../cli/quorate.js', import.meta.url));

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { TABLES } from '../../../../app/tables.ts';
 import type { Row, Table } from '../../../../client/module-tables.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { decodeEntry } from '../../../../client/reading/state-reader.ts';
@@ -13,7 +14,6 @@ import { exactColumns, sqliteAt } from '../../../../gateways/sql/sqlite.ts';
 import { holdings } from '../../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { TABLES } from '../../../../modules/tables.ts';
 import type { Postgres } from '../../../support/postgres.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 

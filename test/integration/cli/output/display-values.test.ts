@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
+import { MODULE_CLIS } from '../../../../app/cli.ts';
 import { fieldsOf, toDisplayValue } from '../../../../cli/output/display-values.ts';
 import { unitsOfNode } from '../../../../cli/output/units.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { genesis as genesisCodec, genesisId } from '../../../../ledger/genesis/genesis.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
-import { MODULE_CLIS } from '../../../../modules/cli.ts';
 import { trust } from '../../../../modules/deals/rules/trust.ts';
 import { failure, startStubServer } from '../../../unit/client/stub-server.ts';
 import { readGenesis } from '../../../unit/ledger/fixtures.ts';

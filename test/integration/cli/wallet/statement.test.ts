@@ -1,5 +1,6 @@
 /** Tests statements from a node that makes blocks meanwhile, or that does not have the whole history. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { MODULE_CLIS } from '../../../../app/cli.ts';
 import { statementOf } from '../../../../cli/wallet/statement.ts';
 import type { HistoryItem } from '../../../../client/api.ts';
 import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
@@ -8,7 +9,6 @@ import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { holdings } from '../../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { err } from '../../../../ledger/types/errors.ts';
-import { MODULE_CLIS } from '../../../../modules/cli.ts';
 import { kvCli } from '../../../../modules/kv/cli/module.ts';
 import { runCli } from '../../../unit/cli/run.ts';
 import { failure, type StubAnswer, type StubServer, startStubServer } from '../../../unit/client/stub-server.ts';

@@ -1,16 +1,16 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { type SendOptions, sendOperations } from '../../../../client/idempotency/send.ts';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../../../client/transactions/transaction-file.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../../../../ledger/types/ids.ts';
 import { open } from '../../../../modules/deals/rules/open.ts';
 import { setAside } from '../../../../modules/deals/rules/set-aside.ts';
-import { type SendOptions, sendOperations } from '../../../../modules/kv/client/send.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import { failure, startStubServer } from '../../../unit/client/stub-server.ts';
 
 const key = { type: 'ed25519', secret: new Uint8Array(32).fill(7) } as const;

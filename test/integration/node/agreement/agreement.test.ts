@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
+import { MODULES } from '../../../../app/rules.ts';
 import { createNetwork } from '../../../../cli/network/create.ts';
 import { withHandover } from '../../../../consensus/handover/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
@@ -12,7 +13,6 @@ import { addMember } from '../../../../ledger/system/members/add-member.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import { crashQuorum } from '../../../../ledger/types/validator.ts';
-import { MODULES } from '../../../../modules/rules.ts';
 import { createNetworkClock } from '../../../../node/clock.ts';
 import { createAgreement } from '../../../../node/composition/agreement.ts';
 import { diskFault, storeDamaged } from '../../../../node/home/disk-faults.ts';

@@ -5,7 +5,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { onTestFinished } from 'vitest';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { type ConfigValues, configText, parseConfig } from '../../../../node/home/config.ts';
-import { openGuard } from '../../../../node/rpc/auth/guard.ts';
+import { openGuard } from '../../../../server/auth/guard.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { rpcServer } from '../../../unit/node/rpc/harness.ts';
 

@@ -5,7 +5,7 @@ import https from 'node:https';
 import { Server } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type MetricsAccess, startMetricsServer } from '../../../../node/monitoring/metrics-server.ts';
-import { createScheduler } from '../../../../node/scheduling/scheduler.ts';
+import { createScheduler } from '../../../../server/scheduling/scheduler.ts';
 import { createCertificate } from '../../../support/certificates.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { bearer, guardedServer, startProvider } from './guarded-server.ts';

@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import Socket from 'ws';
 import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
-import { createEncryptionCheck } from '../../../../node/rpc/auth/encryption.ts';
-import { NO_GUARD } from '../../../../node/rpc/auth/guard.ts';
+import { createEncryptionCheck } from '../../../../server/auth/encryption.ts';
+import { NO_GUARD } from '../../../../server/auth/guard.ts';
 import { rpcServer } from '../../../unit/node/rpc/harness.ts';
 import { callWith, guardedServer, startProvider } from './guarded-server.ts';
 

@@ -5,7 +5,7 @@ import { connect as connectPlainly, Socket } from 'node:net';
 import { connect, TLSSocket } from 'node:tls';
 import { Agent } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { certificateErrorOf } from '../../../../node/rpc/auth/tls.ts';
+import { certificateErrorOf } from '../../../../server/auth/tls.ts';
 import { type Certificate, createCertificate } from '../../../support/certificates.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';

@@ -9,7 +9,7 @@ import {
   SHARED_TOKENS_MIN,
 } from '../../../../node/network/message-throttle.ts';
 import { DIRECT_BODY_BYTES_PER_TOKEN } from '../../../../node/network/session.ts';
-import { TokenBucket } from '../../../../node/scheduling/limiter.ts';
+import { TokenBucket } from '../../../../server/scheduling/limiter.ts';
 import { stopClock } from '../../../support/timers.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { connected, keyOf, startNode, stopAll, wait } from '../../../unit/node/network/nodes.ts';

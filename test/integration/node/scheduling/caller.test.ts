@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { settings } from '../../../../node/home/settings.ts';
-import { trustProxies } from '../../../../node/scheduling/caller.ts';
+import { trustProxies } from '../../../../server/scheduling/caller.ts';
 import { rpcServer } from '../../../unit/node/rpc/harness.ts';
 
 test.each([

@@ -4,8 +4,8 @@
  */
 
 import { writeSync } from 'node:fs';
+import { MODULE_APIS } from '../../../../app/api.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
-import { MODULE_APIS } from '../../../../modules/api.ts';
 import { indexesOf } from '../../../../node/rpc/module-api.ts';
 import { JOURNAL_LIMITS } from '../../../../node/storage/state-journal.ts';
 import { openStore } from '../../../../node/storage/store.ts';

@@ -13,8 +13,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { MODULE_APIS } from '../../../../app/api.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
-import { MODULE_APIS } from '../../../../modules/api.ts';
 import { indexesOf } from '../../../../node/rpc/module-api.ts';
 import { openLevel } from '../../../../node/storage/level/level.ts';
 import { openStore } from '../../../../node/storage/store.ts';

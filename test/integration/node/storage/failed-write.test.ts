@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { openDatabase } from '../../../../modules/collections/api/database.ts';
-import { publicFault } from '../../../../node/errors.ts';
 import { serviceDirectory } from '../../../../node/home/directory.ts';
 import { diskFault } from '../../../../node/home/disk-faults.ts';
+import { publicFault } from '../../../../server/errors.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 it('a store of collections keeps what it acknowledges after a failed write', async () => {

@@ -1,9 +1,9 @@
 /** Reads stores that may be damaged. */
 import assert from 'node:assert/strict';
+import { MODULE_APIS } from '../../../../app/api.ts';
 import { block as blockCodec } from '../../../../ledger/types/block.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { FaultError } from '../../../../ledger/types/errors.ts';
-import { MODULE_APIS } from '../../../../modules/api.ts';
 import { indexesOf } from '../../../../node/rpc/module-api.ts';
 import { BLOB_BYTES_MIN } from '../../../../node/storage/level/level.ts';
 import { openStore, type Store } from '../../../../node/storage/store.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { rolldown } from 'rolldown';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { toBase64 } from '../../../../client/index.ts';
+import { toBase64 } from '../../../../app/index.ts';
 import { runCommand } from '../../../e2e/command-line.ts';
 import { stopAll } from '../../../e2e/network.ts';
 import { BROWSER, launchBrowser } from '../../../support/browser.ts';

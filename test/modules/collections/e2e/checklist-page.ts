@@ -1,5 +1,5 @@
 /** The script of a page that edits a document, and keeps it in the browser. */
-import { fromBase64, toBase64 } from '../../../../client/index.ts';
+import { fromBase64, toBase64 } from '../../../../app/index.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { openDocument } from '../../../../modules/collections/client/document.ts';
 import { collectionClient } from '../../../../modules/collections/client/index.ts';

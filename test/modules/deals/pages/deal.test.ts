@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../../app/pages.ts';
 import type { TransactionJson } from '../../../../client/api.ts';
 import { fetchNames } from '../../../../explorer/names.ts';
 import type { RpcCall } from '../../../../explorer/page-handler.ts';
 import { transactionWords } from '../../../../explorer/transaction-words.ts';
-import { MODULE_PAGES } from '../../../../modules/pages.ts';
 import { changing, createTestLedger } from '../../../unit/explorer/test-ledger.ts';
 import { textOf, visit } from '../../../unit/explorer/visit.ts';
 import { addressOf, DEAL_IDS, transferOf } from '../../../unit/node/rpc/ledger.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../../app/pages.ts';
 import type { Receipt } from '../../../../client/api.ts';
 import { fetchNames } from '../../../../explorer/names.ts';
 import { operationWords } from '../../../../explorer/transaction-words.ts';
-import { MODULE_PAGES } from '../../../../modules/pages.ts';
 import { createTestLedger } from '../../../unit/explorer/test-ledger.ts';
 import { textOf } from '../../../unit/explorer/visit.ts';
 import { addressOf } from '../../../unit/node/rpc/ledger.ts';

@@ -2,6 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { blockId } from '../../../../ledger/crypto/ids.ts';
 import { genesisId } from '../../../../ledger/genesis/genesis.ts';
+import { VALUE_BYTES_MAX } from '../../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { create } from '../../../../ledger/system/tokens/create.ts';
 import { createWithTerms } from '../../../../ledger/system/tokens/create-with-terms.ts';
 import { freeze } from '../../../../ledger/system/tokens/freeze.ts';
@@ -29,8 +31,6 @@ import { report } from '../../../../modules/deals/rules/report.ts';
 import { setAside } from '../../../../modules/deals/rules/set-aside.ts';
 import { settle } from '../../../../modules/deals/rules/settle.ts';
 import { trust } from '../../../../modules/deals/rules/trust.ts';
-import { VALUE_BYTES_MAX } from '../../../../modules/kv/rules/key-value.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import {
   alice,
   applyTransactions,

@@ -1,5 +1,6 @@
 import { concat, getContractAddress, keccak256, multicall3Abi, pad, parseAbi } from 'viem';
 import { expect, it } from 'vitest';
+import { MODULES } from '../../../../app/rules.ts';
 import { holdingChangesOf } from '../../../../client/reading/balance-change.ts';
 import { inputKey } from '../../../../ledger/execute.ts';
 import { accounts } from '../../../../ledger/system/members/account.ts';
@@ -15,7 +16,6 @@ import { ethereumHash, summaries } from '../../../../modules/evm/rules/headers.t
 import { link, linkHeights } from '../../../../modules/evm/rules/link.ts';
 import { CREATE2_DEPLOYER } from '../../../../modules/evm/rules/predeploys.ts';
 import { codes, evmAccounts, slots } from '../../../../modules/evm/rules/state.ts';
-import { MODULES } from '../../../../modules/rules.ts';
 import { alice, applyTransactions, bob, clerk, manager, op, transaction } from '../../../unit/ledger/fixtures.ts';
 import { artifactOf } from '../contracts.ts';
 import { allowing, calling, createEvmLedger, dataOf, SIGNER } from './harness.ts';

@@ -3,10 +3,10 @@ import { type Abi, decodeFunctionResult, encodeFunctionData, type TransactionSer
 import { privateKeyToAccount } from 'viem/accounts';
 import { loadInterpreter } from '#evm';
 import type { IdentifiedTransaction, Operation } from '../../../../ledger/types/transaction.ts';
+import { envelopeOf } from '../../../../modules/evm/client/envelope.ts';
 import { bytesOf, numericChainId } from '../../../../modules/evm/rules/addresses.ts';
 import { allow } from '../../../../modules/evm/rules/allow.ts';
 import { call } from '../../../../modules/evm/rules/call.ts';
-import { envelopeOf } from '../../../../modules/evm/rules/envelope.ts';
 import { runIn } from '../../../../modules/evm/rules/events.ts';
 import type { Hex } from '../../../../modules/evm/rules/port.ts';
 import {

@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { TABLE_SOURCE, TABLES } from '../../../../app/tables.ts';
 import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
 import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
@@ -19,7 +20,6 @@ import {
   timestamp,
   verifyEntry,
 } from '../../../../modules/installed/client/index.ts';
-import { TABLE_SOURCE, TABLES } from '../../../../modules/tables.ts';
 import { expectRefusal, runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { startExporter } from '../../../gateways/follower/e2e/exporter.ts';
 import {

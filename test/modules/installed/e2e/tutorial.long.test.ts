@@ -4,8 +4,8 @@ import { appendFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from '
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { decryptKeys, rpcClient, sendOperations, unwrap } from '../../../../app/index.ts';
 import { reservePorts } from '../../../../cli/network/port-reservation.ts';
-import { decryptKeys, rpcClient, sendOperations, unwrap } from '../../../../client/index.ts';
 import { npm, packageIn } from '../../../e2e/installed-package.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';

@@ -1,17 +1,17 @@
 /** Tests the kv methods of the API over a ledger that executes transactions and a store with its blocks. */
 
 import { expect, test } from 'vitest';
+import { MODULES } from '../../../../app/rules.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { createChain } from '../../../../ledger/chain.ts';
 import { genesisBlock } from '../../../../ledger/genesis/block.ts';
 import { rulesOf } from '../../../../ledger/genesis/genesis.ts';
 import { operationsByKind } from '../../../../ledger/module/module.ts';
+import { remove } from '../../../../ledger/system/kv/delete.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { kvApi } from '../../../../modules/kv/api/index.ts';
 import { kvMethods } from '../../../../modules/kv/api/methods.ts';
-import { remove } from '../../../../modules/kv/rules/delete.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
-import { MODULES } from '../../../../modules/rules.ts';
 import { createFinalityWaiters } from '../../../../node/intake/finality-waiters.ts';
 import { chainReader, stateReader } from '../../../../node/rpc/adapters.ts';
 import { accountMethods } from '../../../../node/rpc/methods/account.ts';

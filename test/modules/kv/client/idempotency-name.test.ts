@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { idempotencyKeysIn, once, onceKey } from '../../../../modules/kv/client/idempotency.ts';
-import { decodeName } from '../../../../modules/kv/client/idempotency-name.ts';
+import { idempotencyKeysIn, once, onceKey } from '../../../../client/idempotency/idempotency.ts';
+import { decodeName } from '../../../../client/idempotency/name.ts';
 import { addressOf } from '../../../unit/node/rpc/ledger.ts';
 
 const payer = addressOf('payer');

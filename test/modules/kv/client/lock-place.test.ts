@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { isKey } from '../../../../ledger/system/kv/key-value.ts';
 import { OPERATIONS_MAX } from '../../../../ledger/types/transaction.ts';
 import {
   GRACE_MS,
@@ -8,7 +9,6 @@ import {
   TICKETS_MAX,
   ticketPrefix,
 } from '../../../../modules/kv/client/lock-place.ts';
-import { isKey } from '../../../../modules/kv/rules/key-value.ts';
 
 const LOCK = 'org0/job';
 const NOW = Date.parse('2026-12-26T00:00:00Z');

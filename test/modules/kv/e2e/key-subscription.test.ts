@@ -1,17 +1,17 @@
 import * as v from 'valibot';
 import { expect, it } from 'vitest';
 import type { Filter } from '../../../../client/api.ts';
+import { sendOperations } from '../../../../client/idempotency/send.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
+import { remove } from '../../../../ledger/system/kv/delete.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
 import { keysTopic } from '../../../../modules/kv/api/topic.ts';
 import { followKeys } from '../../../../modules/kv/client/key-stream.ts';
-import { sendOperations } from '../../../../modules/kv/client/send.ts';
-import { remove } from '../../../../modules/kv/rules/delete.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import { startTestNetwork } from '../../../e2e/network.ts';
 
 const write = (key: string, text: string) => operationOf(put, { key, value: utf8(text), ttlMs: null, condition: null });

@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { RpcCall } from '../../../../explorer/page-handler.ts';
+import { keyValues } from '../../../../ledger/system/kv/key-value.ts';
 import { type Bytes, compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { kvMethods } from '../../../../modules/kv/api/methods.ts';
 import { contentsOf, type Entry, type ListCursor } from '../../../../modules/kv/pages/folder.ts';
 import { kvPages } from '../../../../modules/kv/pages/module.ts';
-import { keyValues } from '../../../../modules/kv/rules/key-value.ts';
 import type { StateReader } from '../../../../node/rpc/ports.ts';
 import { unlimited } from '../../../unit/node/rpc/context.ts';
 import { memoryLedger } from '../../../unit/node/rpc/ledger.ts';

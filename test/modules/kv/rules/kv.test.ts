@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { check } from '../../../../ledger/system/kv/check.ts';
+import { remove } from '../../../../ledger/system/kv/delete.ts';
+import { ABSENT, type Condition, isKey, TTL_MS_MAX, valueAt } from '../../../../ledger/system/kv/key-value.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
-import { check } from '../../../../modules/kv/rules/check.ts';
-import { remove } from '../../../../modules/kv/rules/delete.ts';
-import { ABSENT, type Condition, isKey, TTL_MS_MAX, valueAt } from '../../../../modules/kv/rules/key-value.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import {
   alice,
   applyTransactions,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../../app/pages.ts';
 import { fetchNames } from '../../../../explorer/names.ts';
 import { operationWords } from '../../../../explorer/transaction-words.ts';
-import { MODULE_PAGES } from '../../../../modules/pages.ts';
 import { resultsOf, search } from '../../../unit/explorer/searching.ts';
 import { changing, createTestLedger } from '../../../unit/explorer/test-ledger.ts';
 import { textOf } from '../../../unit/explorer/visit.ts';

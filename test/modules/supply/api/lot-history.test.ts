@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { createLotHistory } from '../../../../modules/supply/api/lot-history.ts';
-import { type EventAnswer, eventsOf } from '../../../../modules/supply/rules/queries/events.ts';
+import { type EventAnswer, eventsOf } from '../../../../modules/supply/queries/events.ts';
 import { segment } from '../../../../modules/supply/rules/state-keys.ts';
 import { commission, inspect, pack } from '../rules/event-builders.ts';
 import { captureAll, uriOf } from '../rules/harness.ts';

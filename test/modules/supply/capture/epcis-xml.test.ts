@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import { convertXml } from '../../../../modules/supply/capture/documents/epcis-xml.ts';
-import { type SplitDocument, splitDocument } from '../../../../modules/supply/rules/epcis/document.ts';
+import { type SplitDocument, splitDocument } from '../../../../modules/supply/client/epcis-document.ts';
 import { readEvent } from '../../../../modules/supply/rules/epcis/event.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { runCli } from '../../../unit/cli/run.ts';

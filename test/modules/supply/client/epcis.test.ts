@@ -6,7 +6,7 @@ import { captureOperations } from '../../../../modules/supply/client/epcis.ts';
 import { capture } from '../../../../modules/supply/rules/capture.ts';
 
 it('creates an operation for each event of an EPCIS document, in order', () => {
-  const file = new URL('../../../../cli/demo/events/01-orchard-harvest.jsonld', import.meta.url);
+  const file = new URL('../../../../app/demo/events/01-orchard-harvest.jsonld', import.meta.url);
   const document = JSON.parse(readFileSync(file, 'utf8'));
   const times = payloadsOf(capture, unwrap(captureOperations(document))).map(payload =>
     payload.type === 'event' ? JSON.parse(new TextDecoder().decode(payload.event)).eventTime : null,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { startTestNetwork } from '../../../../client/testing.ts';
+import { startTestNetwork } from '../../../../app/testing.ts';
 import { recordEvents } from '../../../../modules/supply/client/record-events.ts';
 
 const EXAMPLES = /^curl -s 'http:\/\/127\.0\.0\.1:7401(\/epcis\/events\?(?:LT_ILMD|GT_value)\S+)'$/gm;

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
+import { startTestNetwork } from '../../../../app/testing.ts';
+import { sendOperations } from '../../../../client/idempotency/send.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
-import { startTestNetwork } from '../../../../client/testing.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../../../client/transactions/transaction-file.ts';
 import { addPrefix } from '../../../../ledger/system/members/add-prefix.ts';
 import { err, unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
-import { sendOperations } from '../../../../modules/kv/client/send.ts';
 import { recordEvents } from '../../../../modules/supply/client/record-events.ts';
 import { LONG } from '../../../support/long.ts';
 

@@ -6,7 +6,7 @@ import { networkUp } from '../../../../cli/network/up.ts';
 import { runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { LONG } from '../../../support/long.ts';
 
-const HARVEST = join(import.meta.dirname, '../../../../cli/demo/events/01-orchard-harvest.jsonld');
+const HARVEST = join(import.meta.dirname, '../../../../app/demo/events/01-orchard-harvest.jsonld');
 
 let network: UserNetwork;
 

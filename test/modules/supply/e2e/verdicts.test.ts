@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { type Abi, createPublicClient, http } from 'viem';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { decryptKeys, operationOf, rpcClient, sendOperations, unwrap } from '../../../../client/index.ts';
+import { decryptKeys, operationOf, rpcClient, sendOperations, unwrap } from '../../../../app/index.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
 import { LEDGER_ADDRESS } from '../../../../modules/evm/rules/addresses.ts';

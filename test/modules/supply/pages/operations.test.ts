@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../../app/pages.ts';
 import { type Html, html } from '../../../../explorer/html.ts';
 import { fetchNames } from '../../../../explorer/names.ts';
 import { operationWords } from '../../../../explorer/transaction-words.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
-import { MODULE_PAGES } from '../../../../modules/pages.ts';
 import { eventFacts, parseEvent } from '../../../../modules/supply/pages/parts/event.ts';
 import type { Issuers } from '../../../../modules/supply/pages/parts/issuers.ts';
 import { itemLabelOf } from '../../../../modules/supply/pages/parts/labels.ts';

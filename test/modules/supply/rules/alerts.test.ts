@@ -1,8 +1,8 @@
 /** Alerts that members get when they move things, and the alerts that are stored. */
 import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { itemOf } from '../../../../modules/supply/queries/item.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { itemOf } from '../../../../modules/supply/rules/queries/item.ts';
 import {
   commission,
   declared,

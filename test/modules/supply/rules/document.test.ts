@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
-import { splitDocument } from '../../../../modules/supply/rules/epcis/document.ts';
+import { splitDocument } from '../../../../modules/supply/client/epcis-document.ts';
 import { commission } from './event-builders.ts';
 import { event, GS1_CONTEXT, hashOf, read, split } from './harness.ts';
 import { SERIAL } from './ids.ts';

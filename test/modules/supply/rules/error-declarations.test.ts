@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { eventOf, eventsOf, heightsOf } from '../../../../modules/supply/queries/events.ts';
 import { type Id, parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { eventOf, eventsOf, heightsOf } from '../../../../modules/supply/rules/queries/events.ts';
-import { recall } from '../../../../modules/supply/rules/queries/recall.ts';
+import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
 import {
   commission,
   declared,

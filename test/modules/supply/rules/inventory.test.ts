@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
-import { inbound } from '../../../../modules/supply/rules/queries/inventory.ts';
+import { inbound } from '../../../../modules/supply/queries/inventory.ts';
 import { declared } from './event-builders.ts';
 import { captureAll, createSupplyLedger, event } from './harness.ts';
 import { FOREIGN_LOT, PREFIXES } from './ids.ts';

@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { itemOf } from '../../../../modules/supply/queries/item.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { itemOf } from '../../../../modules/supply/rules/queries/item.ts';
-import { recall } from '../../../../modules/supply/rules/queries/recall.ts';
+import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
 import {
   attach,
   commission,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { masterDataOf, nameOf } from '../../../../modules/supply/queries/master-data/lookup.ts';
 import type { VocabularyElement } from '../../../../modules/supply/rules/master-data/describe.ts';
-import { masterDataOf, nameOf } from '../../../../modules/supply/rules/master-data/lookup.ts';
 import { code, createSupplyLedger, uriOf } from './harness.ts';
 import { PREFIXES, SERIAL } from './ids.ts';
 

@@ -4,9 +4,9 @@ import { registerPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { itemOf } from '../../../../modules/supply/queries/item.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { itemOf } from '../../../../modules/supply/rules/queries/item.ts';
-import { recall } from '../../../../modules/supply/rules/queries/recall.ts';
+import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
 import {
   accept,
   attach,

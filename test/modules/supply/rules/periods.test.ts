@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { addPeriod, type Period, periodsWithin } from '../../../../modules/supply/rules/queries/periods.ts';
+import { addPeriod, type Period, periodsWithin } from '../../../../modules/supply/rules/recall/periods.ts';
 
 const period = fc.tuple(fc.nat(60), fc.integer({ min: -3, max: 12 })).map(([from, ms]): Period => [from, from + ms]);
 

@@ -2,21 +2,16 @@ import { describe, expect, it, test } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { trace } from '../../../../modules/supply/queries/connected-trace.ts';
+import { eventsOf, heightsOf, resolveEvent } from '../../../../modules/supply/queries/events.ts';
+import { contentsPage, type InboundLine, inbound, inventory } from '../../../../modules/supply/queries/inventory.ts';
+import { isRecorded, itemOf } from '../../../../modules/supply/queries/item.ts';
+import { lotsWith } from '../../../../modules/supply/queries/lots.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { containments, containmentsByContainer } from '../../../../modules/supply/rules/items/containers.ts';
-import { trace } from '../../../../modules/supply/rules/queries/connected-trace.ts';
-import { eventsOf, heightsOf, resolveEvent } from '../../../../modules/supply/rules/queries/events.ts';
-import {
-  contentsPage,
-  type InboundLine,
-  inbound,
-  inventory,
-} from '../../../../modules/supply/rules/queries/inventory.ts';
-import { isRecorded, itemOf } from '../../../../modules/supply/rules/queries/item.ts';
-import { lotsWith } from '../../../../modules/supply/rules/queries/lots.ts';
-import type { Page, Reader } from '../../../../modules/supply/rules/queries/reader.ts';
-import { recall } from '../../../../modules/supply/rules/queries/recall.ts';
-import type { Walk } from '../../../../modules/supply/rules/queries/trace.ts';
+import type { Page, Reader } from '../../../../modules/supply/rules/recall/reader.ts';
+import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
+import type { Walk } from '../../../../modules/supply/rules/recall/trace.ts';
 import {
   attach,
   commission,

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
-import { eventsOf } from '../../../../modules/supply/rules/queries/events.ts';
-import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
-import { nearestRecalls } from '../../../../modules/supply/rules/queries/recall-answers.ts';
-import { findRecallCandidates } from '../../../../modules/supply/rules/queries/recall-candidates.ts';
-import { walk } from '../../../../modules/supply/rules/queries/trace.ts';
-import { stockOf } from '../../../../modules/supply/rules/queries/whereabouts.ts';
+import { eventsOf } from '../../../../modules/supply/queries/events.ts';
+import { nearestRecalls } from '../../../../modules/supply/queries/recall-answers.ts';
+import type { Reader } from '../../../../modules/supply/rules/recall/reader.ts';
+import { findRecallCandidates } from '../../../../modules/supply/rules/recall/recall-candidates.ts';
+import { walk } from '../../../../modules/supply/rules/recall/trace.ts';
+import { stockOf } from '../../../../modules/supply/rules/recall/whereabouts.ts';
 import { commission, inspect, pack, transform, unpack } from './event-builders.ts';
 import { captureAll, uriOf } from './harness.ts';
 import { amount, LOT, PALLET, SERIAL } from './ids.ts';

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { nearestRecalls, recallsOf } from '../../../../modules/supply/queries/recall-answers.ts';
 import { type Id, parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import type { Reader } from '../../../../modules/supply/rules/queries/reader.ts';
-import { nearestRecalls, recallsOf } from '../../../../modules/supply/rules/queries/recall-answers.ts';
+import type { Reader } from '../../../../modules/supply/rules/recall/reader.ts';
 import { attach, commission, declared, detach, inspect, pack, transform, unpack } from './event-builders.ts';
 import { captureAll, event, hashOf, type Ledger } from './harness.ts';
 import { amount, CRATE, LOT, PALLET, SERIAL } from './ids.ts';

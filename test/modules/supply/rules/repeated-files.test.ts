@@ -1,9 +1,9 @@
 /** What keeps an edited file from counting twice. */
 import { describe, expect, it } from 'vitest';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
+import { eventsUnderId } from '../../../../modules/supply/queries/events.ts';
 import { admitMore } from '../../../../modules/supply/rules/admit.ts';
 import { hashUri } from '../../../../modules/supply/rules/epcis/event-hash.ts';
-import { eventsUnderId } from '../../../../modules/supply/rules/queries/events.ts';
 import { commission, declared, inspect, receive } from './event-builders.ts';
 import { at, captureAll, code, createSupplyLedger, hashOf, type Ledger, read, stock, uriOf } from './harness.ts';
 import { amount, LOT, PREFIXES, SERIAL } from './ids.ts';

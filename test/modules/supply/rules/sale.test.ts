@@ -1,8 +1,8 @@
 /** Sales to consumers: items leave the network, can be returned, and copies raise alerts. */
 import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { itemOf } from '../../../../modules/supply/queries/item.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { itemOf } from '../../../../modules/supply/rules/queries/item.ts';
 import {
   commission,
   declared,

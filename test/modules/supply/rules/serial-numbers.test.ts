@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { itemsWith } from '../../../../modules/supply/queries/label-numbers.ts';
 import { canonicalUri } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { itemsWith } from '../../../../modules/supply/rules/queries/label-numbers.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { inspect } from './event-builders.ts';
 import { BETAS, FOREIGN, PALLET, SERIAL } from './ids.ts';

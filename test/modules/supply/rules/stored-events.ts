@@ -1,5 +1,6 @@
 /** A ledger that executes captures block by block into a real store, with the readers that a search uses. */
 
+import { MODULES } from '../../../../app/rules.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import type { BlockState } from '../../../../ledger/block-state.ts';
 import { genesisBlock } from '../../../../ledger/genesis/block.ts';
@@ -7,10 +8,9 @@ import { rulesOf } from '../../../../ledger/genesis/genesis.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../../../ledger/types/transaction.ts';
-import { MODULES } from '../../../../modules/rules.ts';
+import type { SplitEvent } from '../../../../modules/supply/client/epcis-document.ts';
 import { supplyIndex } from '../../../../modules/supply/indexes/supply-index.ts';
 import { capture } from '../../../../modules/supply/rules/capture.ts';
-import type { SplitEvent } from '../../../../modules/supply/rules/epcis/document.ts';
 import { chainReader } from '../../../../node/rpc/adapters.ts';
 import type { ChainReader, OrderedReader } from '../../../../node/rpc/ports.ts';
 import { openStateIndex } from '../../../../node/state/ordered/state-index.ts';

@@ -13,8 +13,8 @@ import {
 } from '../../../../client/transactions/transaction.ts';
 import { transactionText } from '../../../../client/transactions/transaction-file.ts';
 import type { Signatory } from '../../../../client/wallet/signing-key.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import { expectRefusal, runCommand, type UserNetwork } from '../../../e2e/command-line.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { type Gateways, startGateways } from '../../coordination/gateway/e2e/gateway.ts';

@@ -11,9 +11,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { generateMnemonic, randomBytes } from '../../../../app/index.ts';
 import { writeOutputFile } from '../../../../cli/output/output-file.ts';
 import { askPassphrase } from '../../../../cli/wallet/passphrase.ts';
-import { generateMnemonic, randomBytes } from '../../../../client/index.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 const root = temporaryDirectory();

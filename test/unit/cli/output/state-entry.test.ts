@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { MODULE_CLIS } from '../../../../app/cli.ts';
 import { stateEntry } from '../../../../cli/output/state-entry.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
-import { MODULE_CLIS } from '../../../../modules/cli.ts';
 import { endedDeal } from '../../../../modules/deals/rules/deal.ts';
 import { item } from '../../../../modules/supply/rules/items/item.ts';
 

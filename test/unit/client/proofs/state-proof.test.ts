@@ -4,11 +4,11 @@ import { verifyBalance } from '../../../../client/proofs/state-proof.ts';
 import { toBase64 } from '../../../../client/transactions/transaction-file.ts';
 import { parseGenesis } from '../../../../ledger/genesis/file.ts';
 import { trustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { verifyValue } from '../../../../modules/kv/client/proof.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import { alice, bob, op, stranger } from '../../ledger/fixtures.ts';
 import { provingLedger } from '../../ledger/proving-ledger.ts';
 

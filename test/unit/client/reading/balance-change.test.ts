@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withIdempotencyNames } from '../../../../modules/kv/client/event-names.ts';
+import { withIdempotencyNames } from '../../../../client/idempotency/event-names.ts';
 
 const named = (name: string) => ({ kind: 'kv.changed', attributes: { key: `org/once/${name}` } });
 const paid = (amount: string) => ({ kind: 'tokens.transferred', attributes: { amount } });

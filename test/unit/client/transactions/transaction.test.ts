@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { publicKeyOf, sha256, verify } from '#crypto';
+import { once, onceValue } from '../../../../client/idempotency/idempotency.ts';
 import {
   addSignature,
   createTransactionBody,
@@ -14,13 +15,12 @@ import { signMessage, verifyMessage } from '../../../../client/wallet/message.ts
 import { transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { updateAccount } from '../../../../ledger/system/members/update-account.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
-import { once, onceValue } from '../../../../modules/kv/client/idempotency.ts';
 import { acquireLock } from '../../../../modules/kv/client/lock.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import { capture } from '../../../../modules/supply/rules/capture.ts';
 
 const keyOf = (byte: number, type: SecretKey['type'] = 'ed25519'): SecretKey => ({

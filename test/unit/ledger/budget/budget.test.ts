@@ -7,6 +7,8 @@ import { buildBlock, sourceOf } from '../../../../ledger/build.ts';
 import { configAfter } from '../../../../ledger/chain-config.ts';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';
 import type { Role } from '../../../../ledger/module/operation.ts';
+import { idempotencyKey } from '../../../../ledger/system/kv/idempotency.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { rotateKeys } from '../../../../ledger/system/members/rotate-keys.ts';
 import { updateAccount } from '../../../../ledger/system/members/update-account.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
@@ -15,8 +17,6 @@ import { vote } from '../../../../ledger/system/validators/vote.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import type { IdentifiedTransaction, Operation } from '../../../../ledger/types/transaction.ts';
-import { idempotencyKey } from '../../../../modules/kv/rules/idempotency.ts';
-import { put } from '../../../../modules/kv/rules/put.ts';
 import {
   alice,
   applyTransactions,

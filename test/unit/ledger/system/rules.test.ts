@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { findOperation, operationKinds } from '../../../../app/rules.ts';
 import { checkAgainstState, createAdmissionContext } from '../../../../ledger/admission.ts';
 import type { BlockState } from '../../../../ledger/block-state.ts';
 import { createDedupWindow } from '../../../../ledger/dedup-window.ts';
@@ -6,14 +7,13 @@ import { parseGenesis } from '../../../../ledger/genesis/file.ts';
 import { genesis as genesisCodec } from '../../../../ledger/genesis/genesis.ts';
 import { resumeState } from '../../../../ledger/restore.ts';
 import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
+import { check } from '../../../../ledger/system/kv/check.ts';
+import { ABSENT } from '../../../../ledger/system/kv/key-value.ts';
 import { propose } from '../../../../ledger/system/validators/propose.ts';
 import { rulesVersionOf } from '../../../../ledger/system/validators/rules.ts';
 import { vote } from '../../../../ledger/system/validators/vote.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
-import { check } from '../../../../modules/kv/rules/check.ts';
-import { ABSENT } from '../../../../modules/kv/rules/key-value.ts';
-import { findOperation, operationKinds } from '../../../../modules/rules.ts';
 import {
   alice,
   applyTransactions,

@@ -1,13 +1,13 @@
 import * as v from 'valibot';
 import { expect, onTestFinished } from 'vitest';
+import { MODULE_APIS } from '../../../../app/api.ts';
 import type { MethodName } from '../../../../client/api.ts';
 import { isResultOf } from '../../../../client/rpc/result-check.ts';
-import { MODULE_APIS } from '../../../../modules/api.ts';
 import { startInstallations } from '../../../../modules/installed/api/installations.ts';
-import { NO_GUARD } from '../../../../node/rpc/auth/guard.ts';
 import { type Server, type ServerOptions, startServer } from '../../../../node/rpc/http/server.ts';
 import type { Method } from '../../../../node/rpc/method.ts';
 import { methods } from '../../../../node/rpc/methods/methods.ts';
+import { NO_GUARD } from '../../../../server/auth/guard.ts';
 import { memoryLedger } from './ledger.ts';
 
 export interface RpcError {

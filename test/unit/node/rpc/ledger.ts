@@ -4,6 +4,7 @@
  */
 
 import { publicKeyOf, sha256, sign } from '#crypto';
+import { MODULES } from '../../../../app/rules.ts';
 import { blockId, identify, transactionId, transactionSigningBytes } from '../../../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../ledger/crypto/port.ts';
@@ -14,6 +15,7 @@ import {
   STAKING_DEFAULT,
 } from '../../../../ledger/genesis/genesis.ts';
 import { ROLES } from '../../../../ledger/module/operation.ts';
+import { keyValues } from '../../../../ledger/system/kv/key-value.ts';
 import { putAccount } from '../../../../ledger/system/members/account.ts';
 import { putMember } from '../../../../ledger/system/members/member.ts';
 import { putNode } from '../../../../ledger/system/members/network-node.ts';
@@ -35,9 +37,6 @@ import type { Receipt } from '../../../../ledger/types/receipt.ts';
 import { encodeTransaction, type IdentifiedTransaction, transaction } from '../../../../ledger/types/transaction.ts';
 import { deals, endedDeals, escrows, indexDeal, partiesOf } from '../../../../modules/deals/rules/deal.ts';
 import { checkpoints, remoteLedgers } from '../../../../modules/deals/rules/remote-ledgers.ts';
-import { keyValues } from '../../../../modules/kv/rules/key-value.ts';
-import { MODULES } from '../../../../modules/rules.ts';
-import { fault } from '../../../../node/errors.ts';
 import { createFinalityWaiters } from '../../../../node/intake/finality-waiters.ts';
 import type { Admission } from '../../../../node/intake/outcomes.ts';
 import { watchLag } from '../../../../node/rpc/lag.ts';
@@ -52,6 +51,7 @@ import type {
 } from '../../../../node/rpc/ports.ts';
 import type { TransactionPosition } from '../../../../node/storage/block-store.ts';
 import { heightAtTime } from '../../../../node/storage/height-at-time.ts';
+import { fault } from '../../../../server/errors.ts';
 import { commission, decommission, pack, ship, transform } from '../../../modules/supply/rules/event-builders.ts';
 import { captureAll, createSupplyLedger as supplyLedger } from '../../../modules/supply/rules/harness.ts';
 import { BETA, CRATE, PALLET, PREFIXES, SERIAL, to } from '../../../modules/supply/rules/ids.ts';

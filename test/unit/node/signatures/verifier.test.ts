@@ -3,7 +3,6 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf, sign } from '#crypto';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { costOfSignature } from '../../../../ledger/types/signature-cost.ts';
-import { pauseForShortSteps } from '../../../../node/scheduling/scheduler.ts';
 import { checkClaims } from '../../../../node/signatures/claims.ts';
 import { SUSPECTED_MS } from '../../../../node/signatures/suspects.ts';
 import {
@@ -18,6 +17,7 @@ import {
   VERIFY_SLICE,
   VERIFY_SLICE_SHORT,
 } from '../../../../node/signatures/verifier.ts';
+import { pauseForShortSteps } from '../../../../server/scheduling/scheduler.ts';
 import { keyOf, secretOf } from '../network/nodes.ts';
 
 const claim = (text: string, good = true): SignatureClaim => ({

@@ -1,13 +1,13 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { MODULES } from '../../../../app/rules.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import type { Chain } from '../../../../ledger/chain.ts';
 import { genesisId } from '../../../../ledger/genesis/genesis.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
-import { MODULES } from '../../../../modules/rules.ts';
 import { progressLog, resumeChain } from '../../../../node/state/resume.ts';
 import { openStateCache } from '../../../../node/state/state-cache.ts';
 import type { StoredHeader } from '../../../../node/storage/block-store.ts';

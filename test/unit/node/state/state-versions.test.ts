@@ -1,4 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { MODULES } from '../../../../app/rules.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { type Chain, createChain } from '../../../../ledger/chain.ts';
 import { genesisBlock } from '../../../../ledger/genesis/block.ts';
@@ -8,7 +9,6 @@ import { treeFrom, treeRoot, treeSize, update } from '../../../../ledger/state/t
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { Hash, Height } from '../../../../ledger/types/ids.ts';
-import { MODULES } from '../../../../modules/rules.ts';
 import { REBUILT_BYTES_MAX, stateVersions } from '../../../../node/state/state-versions.ts';
 import { NO_INDEXES } from '../../../../node/storage/indexes/module-indexes.ts';
 import { UNDO_BLOCKS } from '../../../../node/storage/level/level.ts';

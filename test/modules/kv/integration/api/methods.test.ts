@@ -1,6 +1,6 @@
 import { afterAll, expect, test, vi } from 'vitest';
+import { keyValues } from '../../../../../ledger/system/kv/key-value.ts';
 import { kvApi } from '../../../../../modules/kv/api/index.ts';
-import { keyValues } from '../../../../../modules/kv/rules/key-value.ts';
 import { rpcServer } from '../../../../unit/node/rpc/harness.ts';
 
 const rpc = await rpcServer({}, afterAll);

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
-import { splitDocument } from '../../../../../modules/supply/rules/epcis/document.ts';
+import { splitDocument } from '../../../../../modules/supply/client/epcis-document.ts';
 import { hashUri } from '../../../../../modules/supply/rules/epcis/event-hash.ts';
 import { alice, bob, clerk, transaction } from '../../../../unit/ledger/fixtures.ts';
 import { unlimited } from '../../../../unit/node/rpc/context.ts';

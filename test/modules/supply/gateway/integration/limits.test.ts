@@ -14,7 +14,7 @@ import { captureRoutes } from '../../../../../modules/supply/gateway/capture-rou
 import { startGateway } from '../../../../../modules/supply/gateway/gateway.ts';
 import { createPages } from '../../../../../modules/supply/gateway/http/pages.ts';
 import type { CaptureJob } from '../../../../../modules/supply/gateway/job-records.ts';
-import * as preflight from '../../../../../server/open-files.ts';
+import * as openFiles from '../../../../../server/open-files.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { waitUntil } from '../../../../support/wait-until.ts';
 
@@ -80,7 +80,7 @@ it('reserves space for what has arrived of a document, not for what may follow',
 });
 
 it('leaves half of its file descriptors to documents and nodes', async () => {
-  const limit = vi.spyOn(preflight, 'openFilesLimit').mockReturnValue(6);
+  const limit = vi.spyOn(openFiles, 'openFilesLimit').mockReturnValue(6);
   onTestFinished(() => limit.mockRestore());
   const { open } = await scene();
   const areServed = [];

@@ -35,6 +35,7 @@ import {
   whereaboutsText,
 } from '../../../../../modules/supply/cli/format.ts';
 import { parseDocument } from '../../../../../modules/supply/client/epcis.ts';
+import type { SplitDocument } from '../../../../../modules/supply/client/epcis-document.ts';
 import { summarizeRecall } from '../../../../../modules/supply/client/recall-summary.ts';
 import { revealFields } from '../../../../../modules/supply/client/reveal.ts';
 import { openAcceptedDocuments } from '../../../../../modules/supply/gateway/accepted-documents.ts';
@@ -45,10 +46,9 @@ import { createPages } from '../../../../../modules/supply/gateway/http/pages.ts
 import type { CaptureJob } from '../../../../../modules/supply/gateway/job-records.ts';
 import { thingStates } from '../../../../../modules/supply/gateway/retries.ts';
 import { eventIndex } from '../../../../../modules/supply/indexes/event-index.ts';
-import type { SplitDocument } from '../../../../../modules/supply/rules/epcis/document.ts';
 import { verifyStore } from '../../../../../node/audit/store-verification.ts';
-import { errorObject, fault } from '../../../../../node/errors.ts';
 import { type LevelBatch, openLevel } from '../../../../../node/storage/level/level.ts';
+import { errorObject, fault } from '../../../../../server/errors.ts';
 import { countRequests } from '../../../../integration/cli/requests.ts';
 import { LONG } from '../../../../support/long.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';

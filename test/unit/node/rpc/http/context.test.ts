@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { expect, it, vi } from 'vitest';
-import { createConnectionSignals } from '../../../../../node/rpc/http/connection-signals.ts';
 import { HttpContext } from '../../../../../node/rpc/http/context.ts';
+import { createConnectionSignals } from '../../../../../server/http/connection-signals.ts';
 import { testScheduler } from '../../../../support/scheduler.ts';
 
 /** Two requests of one connection. Nothing closes their responses, as with pipelined requests on Node 24.11. */

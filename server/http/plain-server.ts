@@ -1,0 +1,24 @@
+/** The defences of the API for HTTP servers without its framework: the metrics, and the gateway of the command line. */
+
+import { createServer, type RequestListener, type Server, type ServerOptions } from 'node:http';
+import type { Tls } from '../auth/tls.ts';
+import type { Scheduler } from '../scheduling/scheduler.ts';
+import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
+
+export { createScheduler, type Scheduler } from '../scheduling/scheduler.ts';
+export { checkOrigin, hostName } from './origin-check.ts';
+export { discardBody } from './request-body.ts';
+export { isPipelined } from './response.ts';
+
+/** Creates a server that parses its input in slices. */
+export function createPlainServer(
+  options: ServerOptions,
+  scheduler: Scheduler,
+  listener: RequestListener,
+  tls: Tls | null = null,
+): Server {
+  const server = createServer({ ...options, ...UNBUFFERED }, listener);
+  scheduleInput(server, scheduler, tls);
+  // Otherwise a client that closes its side after the request gets no answer.
+  return Object.assign(server, { httpAllowHalfOpen: true });
+}
