@@ -6,8 +6,8 @@ import { existsSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import { bundleScripts } from '../explorer/scripts/bundle.ts';
 import { bundleMachine } from '../modules/evm/machine/version-6/bundle.ts';
+import { bundleScripts } from './bundle-pages.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 

@@ -6,9 +6,9 @@ import type { Address } from '../../ledger/types/address.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { Receipt } from '../api.ts';
+import { REFUSAL_TEXTS } from '../declared.ts';
 import type { AskNode } from '../module-tables.ts';
 import { declarationsAt } from '../reading/declarations.ts';
-import { REFUSAL_TEXTS } from './refusal-texts.ts';
 import { subjectOf } from './transaction.ts';
 
 /** Codes with which a transaction is not admitted at all. */

@@ -154,5 +154,5 @@ ${[...all].map(row => `  ${JSON.stringify(row)},\n`).join('')}]);
 export const files = (): GeneratedFiles => ({
   'docs/reference/modules/README.md': indexPage(),
   ...Object.fromEntries(MODULES.map(module => [`docs/reference/modules/${module.name}.md`, modulePage(module)])),
-  'client/transactions/refusal-texts.ts': refusalTexts(),
+  'client/declared.ts': refusalTexts(),
 });

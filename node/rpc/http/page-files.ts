@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { loadScripts } from '../../../explorer/scripts/load.ts';
+import { loadScripts } from '../../../app/page-scripts.ts';
 import { fault } from '../../../server/errors.ts';
 import { sendError } from '../../../server/http/response.ts';
 import type { ContextOf } from './api-routes.ts';
