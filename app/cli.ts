@@ -1,6 +1,6 @@
 /** The modules and gateways of the command line. One that places its commands after another's comes later. */
 
-import type { ModuleCli } from '../cli/module-cli.ts';
+import type { ModuleCli, Modules } from '../cli/module-cli.ts';
 import { exportCli } from '../gateways/export.ts';
 import { httpGatewayCli } from '../gateways/http/command.ts';
 import { collectionsCli } from '../modules/collections/cli/module.ts';
@@ -18,9 +18,11 @@ import { supplyCli } from '../modules/supply/cli/module.ts';
 import { epcisGatewayCli } from '../modules/supply/gateway/command.ts';
 import { tokensCli } from '../modules/tokens/cli/module.ts';
 import { validatorsCli } from '../modules/validators/cli/module.ts';
+import { MODULE_CLIENTS } from './client.ts';
+import { MODULES } from './rules.ts';
 
-export const MODULE_CLIS: readonly ModuleCli[] = [
-  exportCli,
+const MODULE_CLIS: readonly ModuleCli[] = [
+  exportCli(() => import('./tables.ts').then(({ MODULE_TABLES }) => MODULE_TABLES)),
   validatorsCli,
   installedCli,
   membersCli,
@@ -38,3 +40,10 @@ export const MODULE_CLIS: readonly ModuleCli[] = [
   httpGatewayCli,
   commitCli,
 ];
+
+export const CLI_MODULES: Modules = {
+  clis: MODULE_CLIS,
+  rules: MODULES,
+  clients: MODULE_CLIENTS,
+  loadNode: async () => (await import('./node.ts')).NODE_MODULES,
+};

@@ -13,7 +13,7 @@ import { keepSightingsIn } from '../client/rpc/seen-height.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { didYouMean } from '../ledger/types/support/edit-distance.ts';
 import { VERSION } from '../server/version.ts';
-import { MODULE_CLIS } from './cli.ts';
+import { CLI_MODULES } from './cli.ts';
 
 /** In the order of the help text. */
 const COMMANDS: readonly CommandPlace[] = [
@@ -31,7 +31,7 @@ const COMMANDS: readonly CommandPlace[] = [
   { word: 'bench', load: async () => (await import('../cli/commands/bench.ts')).registerBench },
   { word: 'simulate', load: async () => (await import('../cli/commands/simulate.ts')).registerSimulate },
   { word: 'completion', load: async () => (await import('../cli/commands/completion.ts')).registerCompletion },
-  ...MODULE_CLIS.flatMap(({ commands }) => commands),
+  ...CLI_MODULES.clis.flatMap(({ commands }) => commands),
 ];
 
 const seenHeights = seenHeightFiles(seenHeightsDirectory);
@@ -137,7 +137,7 @@ function createRoot(): Command {
     // `main` reports all errors in the same form.
     .configureOutput({ outputError() {} })
     .exitOverride()
-    .setOptionValue('modules', MODULE_CLIS);
+    .setOptionValue('modules', CLI_MODULES);
   addCredentialOptions(program);
   return program;
 }

@@ -11,7 +11,7 @@ async function bundleText(): Promise<string> {
   const beside = join(import.meta.dirname, 'explorer.json');
   if (existsSync(beside)) return readFile(beside, 'utf8');
   // The sources of a checkout run. An import would put the bundler into the program.
-  const command = [join(import.meta.dirname, 'bundle.ts')];
+  const command = [join(import.meta.dirname, '..', 'scripts', 'bundle-pages.ts')];
   return (await promisify(execFile)(process.execPath, command, { maxBuffer: BUNDLE_BYTES_MAX })).stdout;
 }
 

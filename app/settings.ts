@@ -1,11 +1,7 @@
-/** The sections that modules add to `config.toml`. Every command that opens a node's home reads them. */
+/** The sections that modules add to `config.toml`. `npm run generate` copies them to the node. */
 
 import { collectionsSettings } from '../modules/collections/settings.ts';
-
-/** Integers, by their key. */
-export type ModuleSettings = Readonly<
-  Record<string, { readonly initial: number; readonly min: number; readonly max: number; readonly summary: string }>
->;
+import type { ModuleSettings } from '../node/home/settings.ts';
 
 // biome-ignore format: one line for each module
 export const MODULE_SETTINGS = {

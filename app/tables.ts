@@ -1,6 +1,6 @@
 /** The tables of the export to SQL. */
 
-import type { Table, TableSource } from '../client/module-tables.ts';
+import type { ModuleTables, Table } from '../client/module-tables.ts';
 import { ledgerTables } from '../gateways/sql/ledger-tables.ts';
 import { evmTables } from '../modules/evm/tables.ts';
 import { installedTables } from '../modules/installed/tables/index.ts';
@@ -11,7 +11,7 @@ import { supplyTables } from '../modules/supply/tables.ts';
 import { tokensTables } from '../modules/tokens/tables.ts';
 
 // biome-ignore format: one line for each module
-export const TABLES: readonly Table[] = [
+const TABLES: readonly Table[] = [
   ledgerTables,
   membersTables,
   tokensTables,
@@ -21,4 +21,4 @@ export const TABLES: readonly Table[] = [
   sourcesTables,
 ].flat();
 
-export const TABLE_SOURCE: TableSource = installedTables;
+export const MODULE_TABLES: ModuleTables = { tables: TABLES, source: installedTables };

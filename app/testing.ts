@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { type Rpc, rpcClient } from '../client/rpc/rpc.ts';
+import type { Rpc } from '../client/rpc/rpc.ts';
 import { sendTransaction } from '../client/transactions/send.ts';
 import { operationOf } from '../client/transactions/transaction.ts';
 import { randomBytes } from '../client/wallet/entropy.ts';
@@ -21,6 +21,7 @@ import { addAccount } from '../ledger/system/members/add-account.ts';
 import { transfer } from '../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../ledger/types/errors.ts';
 import type { MemberId, Millis } from '../ledger/types/ids.ts';
+import { rpcClient } from './client.ts';
 
 export interface TestNetwork {
   /** Calls any of the nodes. */

@@ -7,7 +7,7 @@ import { withoutPassword, withToken } from '../client/rpc/node-url.ts';
 import { type Credentials, checkedToken } from './auth/credentials.ts';
 import { type IdempotencyKeys, NO_IDEMPOTENCY_KEYS } from './ledger/idempotency.ts';
 import { type Nodes, nodesAt } from './ledger/nodes.ts';
-import type { Fields, ModuleCli } from './module-cli.ts';
+import type { Fields, Modules } from './module-cli.ts';
 import type { Output } from './output/output.ts';
 
 export const RPC_URL_DEFAULT = 'http://127.0.0.1:7401';
@@ -31,7 +31,7 @@ export interface Context extends Nodes {
   readonly home: string;
   readonly credentials: Credentials;
   readonly output: Output;
-  readonly modules: readonly ModuleCli[];
+  readonly modules: Modules;
   readonly idempotency: IdempotencyKeys;
   /** Set by a command that reads a receipt better than its events tell: the fields to show in their place. */
   readonly describeReceipt?: (receipt: FinalReceipt) => Fields;
@@ -40,7 +40,7 @@ export interface Context extends Nodes {
 interface GlobalOptions extends Credentials {
   /** Set by `main`, not by the user, as are the modules. */
   readonly output: Output;
-  readonly modules: readonly ModuleCli[];
+  readonly modules: Modules;
   readonly rpc: readonly string[];
   readonly home: string;
   readonly linearizable?: true;
@@ -60,7 +60,7 @@ export function contextOf(command: Command): Context {
   const urls = authToken ? withToken(rpc, checkedToken(authToken), nodesOfToken(command)) : rpc;
   return {
     home: resolve(home),
-    ...nodesAt(urls, allowStale ? 'local' : linearizable && 'linearizable'),
+    ...nodesAt({ urls, clients: modules.clients, consistency: allowStale ? 'local' : linearizable && 'linearizable' }),
     credentials,
     output,
     modules,
@@ -69,7 +69,7 @@ export function contextOf(command: Command): Context {
 }
 
 /** Unlike the rest of the context, the modules are known before the arguments are parsed. */
-export const modulesOf = (command: Command): readonly ModuleCli[] => command.optsWithGlobals<GlobalOptions>().modules;
+export const modulesOf = (command: Command): Modules => command.optsWithGlobals<GlobalOptions>().modules;
 
 export const idempotencyOf = (command: Command): IdempotencyKeys =>
-  modulesOf(command).find(({ idempotency }) => idempotency)?.idempotency ?? NO_IDEMPOTENCY_KEYS;
+  modulesOf(command).clis.find(({ idempotency }) => idempotency)?.idempotency ?? NO_IDEMPOTENCY_KEYS;

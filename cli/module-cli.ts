@@ -5,19 +5,31 @@
 
 import type { Command, Option, OptionValues } from 'commander';
 import type { KnownTransaction, ReceiptEvent } from '../client/api.ts';
+import type { ModuleClients } from '../client/module.ts';
 import type { Rpc } from '../client/rpc/rpc.ts';
 import type { Entry } from '../ledger/module/entry.ts';
 import { moduleNameOf } from '../ledger/module/installed.ts';
+import type { LedgerModule } from '../ledger/module/module.ts';
 import type { VerifiedProof } from '../ledger/proof/verdict.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Fault } from '../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
+import type { NodeModules } from '../node/rpc/module-api.ts';
 import type { Examination, ExaminedHome } from './doctor/examination.ts';
 import type { IdempotencyKeys } from './ledger/idempotency.ts';
 import type { Output } from './output/output.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
+
+/** All that the modules of a program give its commands. */
+export interface Modules {
+  readonly clis: readonly ModuleCli[];
+  readonly rules: readonly LedgerModule[];
+  readonly clients: ModuleClients;
+  /** For the commands that run a node or open its database. The others start sooner without it. */
+  loadNode(): Promise<NodeModules>;
+}
 
 export interface ModuleCli {
   /** The prefix of its operations, events and state keys. Only the module of that name is asked about them. */
@@ -34,7 +46,7 @@ export interface ModuleCli {
   /** What whoever signs an operation must see, but its payload has only in an encoded form. */
   encodedFields?(operation: Operation): object | null;
   /** What an operation refers to only by an id, for whoever signs it. `rpc` is null if no node may be asked. */
-  referredFields?(operation: Fields, rpc: Rpc | null): Promise<Fields | null>;
+  referredFields?(operation: Fields, rpc: Rpc | null, modules: Modules): Promise<Fields | null>;
   /** Shows a text in an operation, event or state entry; null to show it as any other. */
   showField?(kindOrKey: string, name: string, text: string): unknown;
   /** Describes an event that increased (`sign` 1) or decreased (-1) the balance of an account, or neither (0). */
@@ -125,9 +137,9 @@ export const matching =
   part =>
     isValid(part) ? part : null;
 
-export const moduleOf = (modules: readonly ModuleCli[], kindOrKey: string): ModuleCli | undefined =>
-  modules.find(({ name }) => name === moduleNameOf(kindOrKey));
+export const moduleOf = (modules: Modules, kindOrKey: string): ModuleCli | undefined =>
+  modules.clis.find(({ name }) => name === moduleNameOf(kindOrKey));
 
 /** The label of the part of a holding that modules have set aside. */
-export const setAsideLabel = (modules: readonly ModuleCli[]): string =>
-  `set aside for ${modules.flatMap(({ setsAsideFor }) => setsAsideFor ?? []).join(' or ')}`;
+export const setAsideLabel = (modules: Modules): string =>
+  `set aside for ${modules.clis.flatMap(({ setsAsideFor }) => setsAsideFor ?? []).join(' or ')}`;

@@ -70,6 +70,7 @@ export { explainFault, sendRequest } from './ledger/submit.ts';
 export {
   type Fields,
   type ModuleCli,
+  type Modules,
   matching,
   type ProvableEntry,
   type ReadPart,

@@ -1,7 +1,9 @@
 // Written by `npm run generate` from the declarations of the modules.
 // biome-ignore-all format: generated
+// With these copies, a page in a browser can explain a receipt without the rules of every module.
+import type { Meaning } from '../ledger/types/shape.ts';
+import type { HoldingChange } from './module.ts';
 
-/** A copy, so that a page in a browser can explain a refusal without the rules of every module. */
 export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["UNKNOWN_MEMBER","there is no such member"],
   ["MEMBER_EXISTS","a member with that id already exists"],
@@ -210,4 +212,65 @@ export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
   ["BAD_PAYLOAD","a field of the payload is missing, unknown, or not as the version of the module that runs declares it"],
   ["NOT_A_SIGNER","the operation needs the signatures of other members, or of an account that the member has confirmed"],
   ["ALREADY_SIGNED","the member has signed this already, and others have to"],
+]);
+
+export const REFUSAL_MEANINGS: ReadonlyMap<string, Meaning> = new Map([
+  ["INSUFFICIENT_BALANCE","amount"],
+  ["BOND_TOO_SMALL","amount"],
+  ["INSUFFICIENT_BOND","amount"],
+  ["DEAL_OVER","time"],
+  ["DEAL_TOO_LONG","time"],
+  ["DEADLINE_TOO_FAR","time"],
+  ["BEFORE_DEADLINE","time"],
+]);
+
+export const FIELD_MEANINGS: ReadonlyMap<string, Meaning> = new Map([
+  ["tokens.supply","amount"],
+  ["tokens.setAside","amount"],
+  ["tokens.staked","amount"],
+  ["members.until","time"],
+  ["validators.expires","time"],
+  ["validators.roundAt","time"],
+  ["tokens.amount","amount"],
+  ["staking.amount","amount"],
+  ["staking.unit","amount"],
+  ["staking.","amount"],
+  ["staking.since","time"],
+  ["staking.until","time"],
+  ["staking.burnt","amount"],
+  ["supply.heldSince","time"],
+  ["supply.recordTime","time"],
+  ["supply.eventTime","time"],
+  ["supply.time","time"],
+  ["supply.changedAt","time"],
+  ["supply.at","time"],
+  ["supply.since","time"],
+  ["supply.from","time"],
+  ["kv.until","time"],
+  ["deals.amount","amount"],
+  ["deals.until","time"],
+  ["deals.distrusted","time"],
+  ["collections.","time"],
+  ["collections.time","time"],
+  ["coordination.time","time"],
+  ["coordination.since","time"],
+  ["coordination.freedAt","time"],
+  ["coordination.renewed","time"],
+  ["commit.amount","amount"],
+  ["commit.until","time"],
+  ["sources.time","time"],
+]);
+
+export const HOLDING_CHANGES: ReadonlyMap<string, readonly HoldingChange[]> = new Map([
+  ["tokens.transferred",[["to","balance",1],["from","balance",-1]]],
+  ["tokens.transferForced",[["to","balance",1],["from","balance",-1]]],
+  ["tokens.minted",[["to","balance",1]]],
+  ["tokens.burnt",[["from","balance",-1]]],
+  ["staking.bonded",[["account","balance",-1],["account","staked",1]]],
+  ["staking.withdrawn",[["account","balance",1],["account","staked",-1]]],
+  ["staking.claimed",[["account","balance",1]]],
+  ["staking.burnt",[["account","staked",-1]]],
+  ["deals.setAside",[["from","balance",-1],["from","setAside",1]]],
+  ["deals.paid",[["to","balance",1],["from","setAside",-1]]],
+  ["deals.returned",[["from","balance",1],["from","setAside",-1]]],
 ]);

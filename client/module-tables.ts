@@ -109,3 +109,9 @@ export const PLACE = {
   height: ['integer', 'Of the block.'],
   transaction_index: ['integer', 'The place of the transaction in its block, from 0.'],
 } as const;
+
+/** The tables of a program's modules: those that are built in, and where to learn of the others. */
+export interface ModuleTables {
+  readonly tables: readonly Table[];
+  readonly source: TableSource;
+}

@@ -12,13 +12,15 @@ export interface ModuleClient {
   /** Methods whose simultaneous calls share a request. They must be quick, and their answers small. */
   readonly sharedReads?: readonly MethodName[];
   readonly methodFamily?: MethodFamily;
-  /** By kind, how its events change what accounts have. */
+  /** By kind, how its events change what accounts have. `npm run generate` copies this and `meanings` to declared.ts. */
   readonly holdingChanges?: Readonly<Record<string, readonly HoldingChange[]>>;
   /** By `module.field`, what fields stand for that its rules do not describe, as their codec is written by hand. */
   readonly meanings?: Readonly<Record<string, Meaning>>;
   /** Why a transaction had no effect, if the module knows more than the receipt's `code` says; otherwise null. */
   readonly failureIn?: (receipt: RecordedOutcome) => Failure | null;
 }
+
+export type ModuleClients = readonly ModuleClient[];
 
 /**
  * What a call asks about: the `present`; the ledger up to a height; a `record`, which never changes once it exists; or

@@ -1,6 +1,5 @@
 /** Puts the explorer together from its own pages and those of the modules. */
 
-import { MODULE_PAGES } from '../app/pages.ts';
 import type { Fault } from '../ledger/types/errors.ts';
 import { faultHint } from './components.ts';
 import { html, withoutPlaceholders } from './html.ts';
@@ -48,10 +47,7 @@ const completed =
   };
 
 /** All pages by their address. */
-export function routes(
-  readiness: () => Readiness,
-  modules: Modules = MODULE_PAGES,
-): Readonly<Record<string, PageHandler>> {
+export function routes(readiness: () => Readiness, modules: Modules): Readonly<Record<string, PageHandler>> {
   const own: Readonly<Record<string, ComposedHandler>> = {
     '/': front(readiness),
     '/search': search,
@@ -69,7 +65,7 @@ export function routes(
   );
 }
 
-export const renderPage = (content: HtmlPage, layout: PageLayout, modules: Modules = MODULE_PAGES): string =>
+export const renderPage = (content: HtmlPage, layout: PageLayout, modules: Modules): string =>
   renderDocument(content, layout, {
     links: navigationOf(modules),
     searchExamples: searchExamples(modules),

@@ -2,7 +2,7 @@
 
 import type * as v from 'valibot';
 import { MODULE_APIS } from '../app/api.ts';
-import { MODULES } from '../app/rules.ts';
+import { NODE_MODULES } from '../app/node.ts';
 import { assert } from '../ledger/types/assert.ts';
 import { declarationsOf } from '../node/composition/declarations.ts';
 import { type Method, unwrapOptional } from '../node/rpc/method.ts';
@@ -10,7 +10,7 @@ import { structureOf } from '../node/rpc/openrpc/structure.ts';
 import { topicsOf } from '../node/rpc/subscriptions/subscription.ts';
 import { annotationsOf } from '../server/schemas.ts';
 
-export const { methods: METHODS, groups: METHOD_GROUPS } = declarationsOf(MODULES);
+export const { methods: METHODS, groups: METHOD_GROUPS } = declarationsOf(NODE_MODULES);
 export const TOPICS = topicsOf(MODULE_APIS);
 
 export interface Field {

@@ -1,5 +1,5 @@
 /** How bytes, times and receipts are written in the JSON that clients get, and how much of it fits on a page. */
-import { outcomeOf } from '../client/transactions/outcome.ts';
+import type { OutcomeOf } from '../client/transactions/outcome.ts';
 import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Fault } from '../ledger/types/errors.ts';
 import type { FinalReceipt } from '../ledger/types/receipt.ts';
@@ -12,16 +12,16 @@ export function toBase64(bytes: Bytes): string {
 export { formatTimestamp } from '../client/text/timestamp.ts';
 export { fromBase64 } from '../ledger/module/json.ts';
 
-export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt) => ({
+export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt, outcomeOf: OutcomeOf) => ({
   ...outcomeOf(receipt),
   height,
   index,
 });
 
 /** The error for a transaction that is already recorded, with its receipt. */
-export const duplicateFault = (final: FinalReceipt): Fault =>
+export const duplicateFault = (final: FinalReceipt, outcomeOf: OutcomeOf): Fault =>
   fault('DUPLICATE', 'the transaction is already recorded', {
-    data: { id: final.receipt.transaction, receipt: presentFinalReceipt(final) },
+    data: { id: final.receipt.transaction, receipt: presentFinalReceipt(final, outcomeOf) },
   });
 
 /**

@@ -3,7 +3,6 @@
  * narrow ports that it uses, and stopped in the reverse order. Everything impure is created here and passed down.
  */
 
-import { MODULES } from '../app/rules.ts';
 import { withHandover } from '../consensus/handover/core.ts';
 import { FaultError } from '../ledger/types/errors.ts';
 import { exposureFault, unencryptedFault } from '../server/auth/exposure.ts';
@@ -13,9 +12,9 @@ import { createApiPorts, openApi, startGuard, startServices } from './compositio
 import { startChanges } from './composition/changes.ts';
 import { createConsensus } from './composition/consensus.ts';
 import { openLedger } from './composition/ledger.ts';
+import type { NodeModules } from './rpc/module-api.ts';
 import { loadModules } from './rpc/module-api.ts';
 import '../ledger/warm-up.ts';
-import { MODULE_APIS } from '../app/api.ts';
 import { engines } from '../consensus/registry.ts';
 import { genesisId } from '../ledger/genesis/genesis.ts';
 import { openFilesLimit } from '../server/open-files.ts';
@@ -35,6 +34,7 @@ import type { Service } from './rpc/services.ts';
 
 export interface StartOptions {
   readonly home: string;
+  readonly modules: NodeModules;
   /** The operator's consent to vote without a record of earlier votes: see docs/recovery.md, "Lost votes". */
   readonly votesLost?: boolean;
 }
@@ -44,7 +44,7 @@ interface Endpoints {
 }
 
 /** Starts the node of a home directory. Rejects with a {@link FaultError} if it cannot start. */
-export async function startNode({ home: path, votesLost = false }: StartOptions): Promise<Running<Endpoints>> {
+export async function startNode({ home: path, modules, votesLost = false }: StartOptions): Promise<Running<Endpoints>> {
   const home = loadHome(path, process.env);
   const exposure = exposureFault(home.config);
   if (exposure) throw new FaultError(exposure);
@@ -59,14 +59,20 @@ export async function startNode({ home: path, votesLost = false }: StartOptions)
   ])
     if (fault) log.warn({ code: fault.code, hint: fault.hint }, fault.message);
   return await startLifecycle({
-    start: lifecycle => compose(home, votesLost, log, lifecycle),
+    start: lifecycle => compose(home, modules, votesLost, log, lifecycle),
     started: () => clearFault(path),
     failed: cause => saveFault(path, cause),
     log,
   });
 }
 
-async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, lifecycle: Lifecycle): Promise<Endpoints> {
+async function compose(
+  home: Home,
+  given: NodeModules,
+  votesLost: boolean,
+  log: Log & LogLevel,
+  lifecycle: Lifecycle,
+): Promise<Endpoints> {
   const { genesis } = home;
   const { onStop, restart, fatal } = lifecycle;
   const networkId = genesisId(genesis);
@@ -84,7 +90,7 @@ async function compose(home: Home, votesLost: boolean, log: Log & LogLevel, life
   }));
   const scheduler = createScheduler();
   const services = new Map<string, Service>();
-  const modules = { rules: await loadModules(MODULES, MODULE_APIS, home.path), apis: MODULE_APIS };
+  const modules = { ...given, rules: await loadModules(given, home.path) };
   const context = {
     home,
     modules,

@@ -1,4 +1,4 @@
-/** Bundles `browser/` into the scripts of the pages. As a command, it prints them as JSON. */
+/** Bundles the scripts of the explorer's pages. As a command, it prints them as JSON. */
 import { join } from 'node:path';
 import { rolldown } from 'rolldown';
 
@@ -11,7 +11,7 @@ export interface BundledScripts {
 export async function bundleScripts(): Promise<BundledScripts> {
   const build = await rolldown({
     platform: 'browser',
-    input: join(import.meta.dirname, '..', 'browser', 'page.ts'),
+    input: join(import.meta.dirname, '..', 'app', 'page.ts'),
     moduleTypes: { '.css': 'text' },
     logLevel: 'silent',
   });

@@ -4,8 +4,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeHome } from '../../cli/network/directory.ts';
 import type { ChainStatus } from '../../client/api.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { rpcClient } from '../client.ts';
 import type { DemoNetwork } from './network.ts';
 
 const POLL_MS = 100;

@@ -1,4 +1,5 @@
 /** Creates and starts the network of the demo, with the wallets of all participants. */
+
 import { join, resolve } from 'node:path';
 import { roundRobinClients } from '../../cli/ledger/nodes.ts';
 import { createNetwork } from '../../cli/network/create.ts';
@@ -12,6 +13,7 @@ import { generateMnemonic } from '../../client/wallet/mnemonic.ts';
 import { type Wallet, walletFromMnemonic } from '../../client/wallet/wallet.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
+import { MODULE_CLIENTS } from '../client.ts';
 import { checkDemoDirectory, removeEarlier, writeMarker } from './directory.ts';
 import { nodeOf, planOf, VALIDATORS, WALLET_NAMES } from './participants.ts';
 
@@ -54,7 +56,7 @@ export async function createDemoNetwork(
   writeMarker(home);
   const nodes = nodeHomes(home);
   const urls = nodes.map(node => node.rpcUrl);
-  const clients = roundRobinClients({ urls });
+  const clients = roundRobinClients({ urls, clients: MODULE_CLIENTS });
   return {
     home,
     genesisFile: join(home, 'genesis.json'),

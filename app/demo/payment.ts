@@ -1,4 +1,5 @@
 /** Alice pays Bob, and the payment is proved in a way that anybody can check without a node. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readGenesis } from '../../cli/ledger/chain-info.ts';
@@ -10,6 +11,7 @@ import { decodeResponseBase64 } from '../../client/transactions/transaction-file
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { BlockId, TransactionId } from '../../ledger/types/ids.ts';
+import { CLI_MODULES } from '../cli.ts';
 import { PROOF_FILE } from './directory.ts';
 import type { DemoNetwork } from './network.ts';
 import { ALICE, BOB, type Person, TOKEN } from './participants.ts';
@@ -58,7 +60,7 @@ export async function prove({ home, genesisFile, rpcOf }: DemoNetwork, payment: 
   const bytes = decodeResponseBase64(bundle);
   const file = join(home, PROOF_FILE);
   writeFileSync(file, bytes);
-  const verified = verifyProofFile(file, readGenesis(genesisFile), []);
+  const verified = verifyProofFile(file, readGenesis(genesisFile), CLI_MODULES);
   const { claim, block, height, assumption } = verified;
   const transaction = claim.type === 'transaction' ? claim.id : null;
   const depth = verified.finality === 'probabilistic' ? verified.depth : null;

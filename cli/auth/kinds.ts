@@ -1,6 +1,5 @@
 /** The kinds of operations that scopes of the gateway can name. */
 
-import { MODULES } from '../../app/rules.ts';
 import type { AskNode } from '../../client/module-tables.ts';
 import { fetchKinds, findModule } from '../../client/reading/declarations.ts';
 import { isOfInstalledModule, moduleNameOf } from '../../ledger/module/installed.ts';
@@ -29,7 +28,12 @@ async function installedKinds(call: AskNode, name: string): Promise<readonly str
 
 /** Throws USAGE for a scope that would allow nothing, and warns of one that cannot be checked. */
 export async function checkKindScopes(scopes: readonly Scope[], context: Context): Promise<void> {
-  const builtIn = scopesFor([...operationsByKind(MODULES).keys(), CALL_BY_NAME, PRIVATE_PUT, PRIVATE_DELETE]);
+  const builtIn = scopesFor([
+    ...operationsByKind(context.modules.rules).keys(),
+    CALL_BY_NAME,
+    PRIVATE_PUT,
+    PRIVATE_DELETE,
+  ]);
   for (const scope of scopes.filter(each => isKindScope(each) && !builtIn.includes(each))) {
     const unknown = `the scope ${scope} names no kind of operation`;
     const module = moduleNameOf(scope.slice('submit:'.length));
@@ -39,7 +43,7 @@ export async function checkKindScopes(scopes: readonly Scope[], context: Context
     if (kinds === null) {
       const meant = closestWord(
         module,
-        MODULES.map(({ name }) => name),
+        context.modules.rules.map(({ name }) => name),
       );
       if (meant !== null)
         throw usageError(unknown, `did you mean ${meant}? If ${module} is installed, give --rpc a node that has it`);

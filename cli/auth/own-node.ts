@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { PLAIN_HTTP, withoutPassword } from '../../client/rpc/node-url.ts';
 import type { RpcOptions } from '../../client/rpc/rpc.ts';
-import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
+import { createRpc, type Rpc } from '../../client/rpc/rpc.ts';
 import type { Config } from '../../node/home/config.ts';
 import { readNamedFile } from '../../server/auth/files.ts';
 import type { Scope } from '../../server/auth/scopes.ts';
@@ -47,7 +47,7 @@ export async function administeredNode(command: Command): Promise<{ readonly url
     isGiven('home') && !isGiven('rpc')
       ? await ownNode(home, configOf(home), credentials, 'admin')
       : { urls: urls.slice(0, 1) };
-  return { url: withoutPassword(node.urls[0]!).replace(PLAIN_HTTP, ''), rpc: rpcClient(node) };
+  return { url: withoutPassword(node.urls[0]!).replace(PLAIN_HTTP, ''), rpc: createRpc(node, []) };
 }
 
 async function ownToken(home: string, scope: Scope): Promise<string> {

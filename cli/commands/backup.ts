@@ -91,10 +91,12 @@ function moduleAdvice(file: string, home: string, { restored, withheld }: Restor
   return advice;
 }
 
-async function backup(file: string, withKeys: boolean, { home, output }: Context): Promise<void> {
+async function backup(file: string, withKeys: boolean, { home, modules, output }: Context): Promise<void> {
   checkPlace(file);
   const { writeBackup } = await import('../../node/backup/backup.ts');
-  const written = await withProgress(output, progress => writeBackup(home, file, withKeys, progress));
+  const written = await withProgress(output, async progress =>
+    writeBackup(home, file, withKeys, await modules.loadNode(), progress),
+  );
   if (withKeys && configOf(home).validator.signer !== null)
     output.note('the validator’s key is not in the backup: its signer has it');
   if (!withKeys && written.hasCollections)
@@ -107,9 +109,11 @@ async function backup(file: string, withKeys: boolean, { home, output }: Context
   );
 }
 
-async function checkOnly(file: string, { output }: Context): Promise<void> {
+async function checkOnly(file: string, { modules, output }: Context): Promise<void> {
   const { checkBackup } = await import('../../node/backup/restore.ts');
-  const { description, code } = await withProgress(output, progress => checkBackup(file, progress));
+  const { description, code } = await withProgress(output, async progress =>
+    checkBackup(file, await modules.loadNode(), progress),
+  );
   const saved = [...code.files.keys()];
   const rows = [...fieldsOf(description), ...moduleRows('modules', saved)];
   output.answer({ file, ...description, modules: { saved } }, () => `${fieldTable(rows)}\nThe backup is whole.`);

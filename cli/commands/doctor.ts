@@ -53,8 +53,8 @@ const ABSENT_FROM_GENESIS = ['NOT_IN_GENESIS', 'NO_VALIDATOR_YET'];
 
 async function examine({ home, credentials, modules }: Context, others: readonly string[]): Promise<Finding[]> {
   const examined = { home, lastFault: lastFault(home) };
-  const examinations = await Promise.all(modules.flatMap(module => module.examine?.(examined) ?? []));
-  const { config, genesis, keys, findings } = await examineFiles(home, state => {
+  const examinations = await Promise.all(modules.clis.flatMap(module => module.examine?.(examined) ?? []));
+  const { config, genesis, keys, findings } = await examineFiles(home, modules, state => {
     for (const each of examinations) each.readState(state);
   });
   if (config === null) return [...findings, ...examineLastRun(home, findings)];

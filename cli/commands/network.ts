@@ -91,7 +91,7 @@ interface CreateOptions extends PassphraseOptions, NetworkOptions {
 }
 
 function registerCreate(network: Command): void {
-  const extensions = modulesOf(network).flatMap(({ genesis }) => genesis ?? []);
+  const extensions = modulesOf(network).clis.flatMap(({ genesis }) => genesis ?? []);
   const command = withNetworkOptions(network.command('create'))
     .description('create the genesis, keys, settings and wallets of a new network')
     .option('--validators <n>', 'number of nodes, each of its own member', integer(1, NODES_MAX), 4)

@@ -71,8 +71,8 @@ export function registerNode(program: Command): void {
     .description('show the identity, status and peers of a node, the parameters in force and the open proposals')
     .addHelpText('after', '\nExample:\n  quorate node status --rpc http://127.0.0.1:7401')
     .action(async (_options, command: Command) => {
-      const { urls, output } = contextOf(command);
-      const { rpc } = nodesAt(urls, 'local');
+      const { urls, clients, output } = contextOf(command);
+      const { rpc } = nodesAt({ urls, clients, consistency: 'local' });
       const status = unwrap(await rpc.call('chain_getStatus', {}));
       const info = await infoOf(rpc, status.faultModel);
       const peers = unwrap(await everyItem(rpc, 'node_getPeers', {}));
@@ -212,7 +212,7 @@ const HEAP_GROWTH_SPREAD = 22;
 /** How long a node that had to stop may take to close everything. */
 const CLOSE_TIMEOUT_MS = 10_000;
 
-async function start({ home, output }: Context, votesLost: boolean): Promise<void> {
+async function start({ home, modules, output }: Context, votesLost: boolean): Promise<void> {
   const release = acquirePidFile(home);
   // While the node is starting, a signal ends it at once; nothing is lost by that.
   onTerminationSignal(() => release(false));
@@ -221,10 +221,10 @@ async function start({ home, output }: Context, votesLost: boolean): Promise<voi
   // terminal was closed.
   process.on('SIGHUP', () => {});
   try {
-    const { startNode } = await import('../../node/node.ts');
+    const [{ startNode }, nodeModules] = await Promise.all([import('../../node/node.ts'), modules.loadNode()]);
     // If two processes start at once, both find no other one. By now the pid file names the last of them.
     checkNotRunning(home);
-    const running = await startNode({ home, votesLost });
+    const running = await startNode({ home, modules: nodeModules, votesLost });
     hasStarted = true;
     v8.setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_MAX - Math.floor(Math.random() * HEAP_GROWTH_SPREAD)}`);
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, running.stop);
@@ -241,7 +241,7 @@ async function start({ home, output }: Context, votesLost: boolean): Promise<voi
 }
 
 async function verify(_options: unknown, command: Command): Promise<void> {
-  const { home, output } = contextOf(command);
+  const { home, modules, output } = contextOf(command);
   checkNotRunning(home);
   const { verifyStore } = await import('../../node/audit/store-verification.ts');
   const bars = new Map<string, ReturnType<Output['progress']>>();
@@ -251,6 +251,7 @@ async function verify(_options: unknown, command: Command): Promise<void> {
   }
   const verification = await verifyStore(
     home,
+    await modules.loadNode(),
     (height, total) => show('Checking blocks', height, total),
     (step, done, total) =>
       show(step === 'migration' ? 'Migrating the database' : 'Deleting its former indexes', done, total),

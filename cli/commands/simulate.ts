@@ -83,7 +83,7 @@ interface SimulateOptions {
 }
 
 export function registerSimulate(program: Command): void {
-  const simulations = modulesOf(program).flatMap(({ simulation }) =>
+  const simulations = modulesOf(program).clis.flatMap(({ simulation }) =>
     simulation ? [{ option: simulation.option().conflicts(['engine', 'jobs', 'shrink']), run: simulation.run }] : [],
   );
   const simulate = program

@@ -57,7 +57,8 @@ export function registerStandby(node: Command): void {
     });
 }
 
-async function create(options: CreateOptions, { home, output }: Context): Promise<void> {
+async function create(options: CreateOptions, context: Context): Promise<void> {
+  const { home, output } = context;
   const [{ checkHasStandby }, homes, { relateHomes }] = await Promise.all([
     import('../../node/signer/server.ts'),
     import('../../node/composition/standby-home.ts'),
@@ -73,7 +74,7 @@ async function create(options: CreateOptions, { home, output }: Context): Promis
     });
   if (!config.validator.standby) {
     checkNotRunning(home);
-    checkHasStandby(await homes.lastEngineOf(primary));
+    checkHasStandby(await homes.lastEngineOf(primary, await context.modules.loadNode()));
   }
   const out = checkNewDirectory(options.out ?? `${home}-standby`, 'HOME_EXISTS');
   const signerHome =

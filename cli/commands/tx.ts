@@ -24,7 +24,8 @@ import { selectSynced, unlessDown } from '../ledger/nodes.ts';
 import { writeProof } from '../ledger/proof.ts';
 import { timeoutOption, writeSigned } from '../ledger/send.ts';
 import { depthText, inclusionListener, printReceipt, submit } from '../ledger/submit.ts';
-import { type ModuleCli, moduleOf } from '../module-cli.ts';
+import type { Modules } from '../module-cli.ts';
+import { moduleOf } from '../module-cli.ts';
 import { displayOf, fieldsOf, toDisplayValue } from '../output/display-values.ts';
 import { indentedText } from '../output/indented-text.ts';
 import { printable } from '../output/layout.ts';
@@ -79,7 +80,9 @@ export function registerTx(program: Command): void {
       const known = unwrap(await rpc.call('tx_get', { id: await idOf(context, id) }));
       const { status, depth, finalityDepth } = known;
       const shown = status === 'included' ? { ...known, status: depthText({ depth: depth!, finalityDepth }) } : known;
-      const explained = await Promise.all(context.modules.map(module => module.explain?.(rpc, known, output.json)));
+      const explained = await Promise.all(
+        context.modules.clis.map(module => module.explain?.(rpc, known, output.json)),
+      );
       const { receipt, transaction } = known;
       const isOwn = receipt !== null && isOwnRefusal(receipt.code, transaction.operations[receipt.operation]?.kind);
       const fields = output.json ? known : await toDisplayValue(shown, { ...displayOf(context), isOwnRefusal: isOwn });
@@ -121,7 +124,7 @@ export function registerTx(program: Command): void {
 }
 
 async function idOf({ modules, rpc }: Context, text: string): Promise<TransactionId> {
-  for (const { transactionOf } of modules) {
+  for (const { transactionOf } of modules.clis) {
     const id = await transactionOf?.(rpc, text);
     if (id) return id;
   }
@@ -172,7 +175,7 @@ function readSigned(file: string): { readonly signed: IdentifiedTransaction; rea
 }
 
 /** Describes only the bytes that are signed: anything else in the file may be false. */
-const contentOf = ({ id, body, signatures }: IdentifiedTransaction, modules: readonly ModuleCli[]) => ({
+const contentOf = ({ id, body, signatures }: IdentifiedTransaction, modules: Modules) => ({
   id,
   chainId: body.chainId,
   sender: body.sender,
@@ -194,7 +197,7 @@ async function contentText(context: Context, signed: IdentifiedTransaction, { ge
       const module = moduleOf(modules, String(fields.kind));
       return {
         kind: fields.kind,
-        ...(await module?.referredFields?.(fields, genesis === undefined ? rpc : null)),
+        ...(await module?.referredFields?.(fields, genesis === undefined ? rpc : null, modules)),
         ...fields,
       };
     }),

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { ageFault, refusalIn } from '../../client/proofs/proof.ts';
-import { outcomeOf } from '../../client/transactions/outcome.ts';
+import { outcomeReader } from '../../client/transactions/outcome.ts';
 import { isOwnRefusal } from '../../client/transactions/refusals.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
@@ -13,7 +13,7 @@ import { contextOf, modulesOf } from '../context.ts';
 import { integer, parseDuration, parseHash } from '../input/parse.ts';
 import { memberAtGenesis, readGenesis } from '../ledger/chain-info.ts';
 import { verifyProofFile } from '../ledger/proof.ts';
-import type { Fields, ModuleCli } from '../module-cli.ts';
+import type { Fields, Modules } from '../module-cli.ts';
 import { fieldsOf, toDisplayValue } from '../output/display-values.ts';
 import { paragraph } from '../output/help.ts';
 import { indentedText } from '../output/indented-text.ts';
@@ -22,7 +22,7 @@ import { unitsOfGenesis } from '../output/units.ts';
 
 export function registerVerify(program: Command): void {
   const modules = modulesOf(program);
-  const extensions = modules.flatMap(({ verify }) => verify ?? []);
+  const extensions = modules.clis.flatMap(({ verify }) => verify ?? []);
   const verify = program
     .command('verify <file>')
     .description('verify a proof against a genesis, offline')
@@ -57,7 +57,7 @@ export function registerVerify(program: Command): void {
       const succession = successionOf(verified, genesis);
       checkSuccession(file, succession, confirmed);
       checkKey(file, verified, options.key);
-      checkOutcome(file, verified, refused);
+      checkOutcome(file, verified, refused, modules);
       const tooOld = ageFault(file, verified, maxAge);
       if (tooOld !== null) throw new FaultError(tooOld);
       const added: Fields = Object.assign(
@@ -139,8 +139,8 @@ function checkSuccession(file: string, succession: ShownSuccession | null, confi
  * Throws if the proof shows a refusal but none is expected, or the other way round. A script that only checks the exit
  * code must not take a refusal for a success.
  */
-function checkOutcome(file: string, verified: VerifiedProof, isRefusalWanted: boolean): void {
-  const refusal = refusalIn(file, verified);
+function checkOutcome(file: string, verified: VerifiedProof, isRefusalWanted: boolean, modules: Modules): void {
+  const refusal = refusalIn(file, verified, modules.clients);
   if ((refusal !== null) === isRefusalWanted) return;
   throw new FaultError(
     refusal === null
@@ -167,7 +167,7 @@ function describe(
   file: string,
   verified: VerifiedProof,
   genesis: Genesis,
-  modules: readonly ModuleCli[],
+  modules: Modules,
   isKeyDemanded: boolean,
 ): Fields {
   const { claim, time: blockTime, assumption, faultModel, ...rest } = verified;
@@ -186,7 +186,7 @@ function describe(
     return { proved: `${what}; it may have changed since${included === null ? '' : `; ${included}`}`, state, ...under };
   }
   const { id, transaction, receipt } = claim;
-  const { succeeded, code, concerns, reason } = outcomeOf(receipt);
+  const { succeeded, code, concerns, reason } = outcomeReader(modules.clients)(receipt);
   const { sender } = transaction.body;
   // The proof does not contain the member.
   const member = memberAtGenesis(genesis, sender);

@@ -7,7 +7,7 @@ import { connect, type NetConnectOpts } from 'node:net';
 import { publicKeyOf } from '#crypto';
 import type { ChainStatus } from '../../client/api.ts';
 import { withoutPassword } from '../../client/rpc/node-url.ts';
-import { type RpcOptions, rpcClient } from '../../client/rpc/rpc.ts';
+import { createRpc, type RpcOptions } from '../../client/rpc/rpc.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
@@ -27,7 +27,7 @@ import { examineStoppedKeys, examineValidators, type Keys } from './validators.t
 const ANSWER_TIMEOUT_MS = 3_000;
 
 export const clientFor = (node: RpcOptions) =>
-  unlessDown(rpcClient({ ...node, timeoutMs: ANSWER_TIMEOUT_MS, consistency: 'local' }));
+  unlessDown(createRpc({ ...node, timeoutMs: ANSWER_TIMEOUT_MS, consistency: 'local' }, []));
 
 /** Checks the health of a running node. If the node is stopped, checks whether its ports are free. */
 export async function examineNode(home: string, config: Config, nodeKey: SecretKey, own: OwnNode): Promise<Finding[]> {

@@ -17,6 +17,7 @@ import { readStateFile, STATE_FILE } from '../../node/home/imported-state.ts';
 import { validatorKeyPath } from '../../node/home/keys.ts';
 import { loadKeyFile } from '../../server/key-file.ts';
 import { faultOf } from '../fault.ts';
+import type { Modules } from '../module-cli.ts';
 import { runningPid } from '../network/process.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import { atFault, type Finding, fine, runCheck, truncatedList, warning } from './finding.ts';
@@ -32,7 +33,7 @@ const WITHOUT_STAKING = warning('genesis', {
 });
 
 /** Returns `config`, `genesis` and `keys`, each null if it is at fault, and the findings. */
-export async function examineFiles(home: string, readState: (state: StateReader) => void) {
+export async function examineFiles(home: string, modules: Modules, readState: (state: StateReader) => void) {
   const findings: Finding[] = [];
   function read<T>(check: string, load: () => T, describe?: (value: T) => string): T | null {
     try {
@@ -82,7 +83,7 @@ export async function examineFiles(home: string, readState: (state: StateReader)
   // Some faults only show when all parts are loaded together.
   const loaded = config && genesis && keys && read('settings', () => loadHome(home, process.env));
   if (loaded && genesis.evm?.state) findings.push(examineStateFile(loaded, genesis.evm.state.hash));
-  if (loaded) findings.push(await runCheck('data', () => examineData(loaded, readState)));
+  if (loaded) findings.push(await runCheck('data', () => examineData(loaded, modules, readState)));
   return { config, genesis, keys, findings };
 }
 
@@ -110,7 +111,7 @@ const FILES_NAMED_MAX = 3;
 /** How long to try whether the data can be opened: reading a large state takes minutes. */
 const DRY_RUN_MS = 10_000;
 
-async function examineData(home: Home, readState: (state: StateReader) => void): Promise<Finding> {
+async function examineData(home: Home, modules: Modules, readState: (state: StateReader) => void): Promise<Finding> {
   const { path, dataDirectory, genesis, nodeKey, validator } = home;
   const { owner, paths } = foreignOwnedFiles(dataDirectory);
   if (paths.length > 0)
@@ -126,7 +127,7 @@ async function examineData(home: Home, readState: (state: StateReader) => void):
     if (runningPid(path) !== null) return fine('data', known);
     const { dryRunStart } = await import('../../node/audit/store-verification.ts');
     let hasRecord = true;
-    const read = await dryRunStart(home, DRY_RUN_MS, (state, isRecorded) => {
+    const read = await dryRunStart(home, await modules.loadNode(), DRY_RUN_MS, (state, isRecorded) => {
       readState(state);
       hasRecord = isRecorded;
     });

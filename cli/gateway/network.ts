@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { NetworkPin } from '../../client/rpc/network-pin.ts';
 import { withoutPassword } from '../../client/rpc/node-url.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
+import { createRpc } from '../../client/rpc/rpc.ts';
 import { genesisId as idOf } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { isHash } from '../../ledger/types/ids.ts';
@@ -16,7 +16,10 @@ import { genesisNeeded, WalletFolder } from './wallet-folder.ts';
 const ANSWER_MS = 5_000;
 
 async function genesisAt(url: string): Promise<{ readonly url: string; readonly genesisId: string }[]> {
-  const status = await rpcClient({ urls: [url], retryTimeoutMs: 0, timeoutMs: ANSWER_MS }).call('chain_getStatus', {});
+  const status = await createRpc({ urls: [url], retryTimeoutMs: 0, timeoutMs: ANSWER_MS }, []).call(
+    'chain_getStatus',
+    {},
+  );
   return status.ok ? [{ url: withoutPassword(url), genesisId: status.value.genesisId }] : [];
 }
 
@@ -31,7 +34,7 @@ async function pinNodes<T extends Nodes>(nodes: T, pin: NetworkPin): Promise<T> 
     });
   const fault = found[0] && pin.check(found[0].url, found[0].genesisId);
   if (fault) throw new FaultError(fault);
-  return { ...nodes, ...nodesAt(nodes.urls, nodes.consistency, pin) };
+  return { ...nodes, ...nodesAt({ ...nodes, pin }) };
 }
 
 const genesisIdOf = (fileOrId: string): string => (isHash(fileOrId) ? fileOrId : idOf(readGenesis(fileOrId)));

@@ -1,11 +1,12 @@
 /** The nodes of a ledger that a command can call. */
 
 import type { ChainStatus } from '../../client/api.ts';
+import type { ModuleClients } from '../../client/module.ts';
 import type { Consistency } from '../../client/rpc/consistency.ts';
 import { RETRY_INTERVAL_MS } from '../../client/rpc/failover.ts';
 import type { NetworkPin } from '../../client/rpc/network-pin.ts';
 import { withoutPassword } from '../../client/rpc/node-url.ts';
-import { RETRY_TIMEOUT_MS, type Rpc, readingLocally, rpcClient } from '../../client/rpc/rpc.ts';
+import { createRpc, RETRY_TIMEOUT_MS, type Rpc, readingLocally } from '../../client/rpc/rpc.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
 import type { Output } from '../output/output.ts';
@@ -17,20 +18,23 @@ export interface Nodes {
    */
   readonly urls: readonly string[];
   readonly rpc: Rpc;
+  /** Of the modules whose methods are called. */
+  readonly clients: ModuleClients;
   readonly consistency?: Consistency | undefined;
   /** Every further client of these nodes needs it too. */
   readonly pin?: NetworkPin | undefined;
 }
 
 /** Returns a client for each node, to spread batches over all of them. Each client falls back to the other nodes. */
-export const roundRobinClients = ({ urls, consistency, pin }: Omit<Nodes, 'rpc'>): readonly Rpc[] =>
-  urls.map((_, i) => rpcClient({ urls: [...urls.slice(i), ...urls.slice(0, i)], consistency, pin }));
+export const roundRobinClients = ({ urls, clients, consistency, pin }: Omit<Nodes, 'rpc'>): readonly Rpc[] =>
+  urls.map((_, i) => createRpc({ urls: [...urls.slice(i), ...urls.slice(0, i)], consistency, pin }, clients));
 
-export const nodesAt = (urls: readonly string[], consistency?: Consistency, pin?: NetworkPin): Nodes => ({
+export const nodesAt = ({ urls, clients, consistency, pin }: Omit<Nodes, 'rpc'>): Nodes => ({
   urls,
+  clients,
   consistency,
   pin,
-  rpc: rpcClient({ urls, consistency, pin }),
+  rpc: createRpc({ urls, consistency, pin }, clients),
 });
 
 /**
@@ -55,14 +59,14 @@ export async function selectForSending<T extends Nodes & { readonly output: Outp
 }
 
 async function findSynced<T extends Nodes>(nodes: T): Promise<{ readonly nodes: T; readonly isCutOff: boolean }> {
-  const { urls, rpc, consistency, pin } = nodes;
+  const { urls, rpc, pin } = nodes;
   for (const began = performance.now(); ; await pause(RETRY_INTERVAL_MS)) {
     const status = unwrap(await rpc.call('chain_getStatus', {}));
     const lag = unwrap(await lagOf(rpc, status));
     if (lag === null) return { nodes, isCutOff: status.current === false && status.blocksBehind === 0 };
     const areSynced = await Promise.all(urls.map(url => isSynced(url, pin)));
     const current = urls.filter((_, i) => areSynced[i]);
-    if (current.length > 0) return { nodes: { ...nodes, ...nodesAt(current, consistency, pin) }, isCutOff: false };
+    if (current.length > 0) return { nodes: { ...nodes, ...nodesAt({ ...nodes, urls: current }) }, isCutOff: false };
     if (performance.now() - began < RETRY_TIMEOUT_MS) continue;
     throw new FaultError({
       code: 'SYNCING',
@@ -73,7 +77,7 @@ async function findSynced<T extends Nodes>(nodes: T): Promise<{ readonly nodes: 
 }
 
 async function isSynced(url: string, pin: NetworkPin | undefined): Promise<boolean> {
-  const rpc = rpcClient({ urls: [url], retryTimeoutMs: 0, pin });
+  const rpc = createRpc({ urls: [url], retryTimeoutMs: 0, pin }, []);
   const status = await rpc.call('chain_getStatus', {});
   const lag = status.ok ? await lagOf(rpc, status.value) : status;
   return lag.ok && lag.value === null;

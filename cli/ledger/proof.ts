@@ -1,4 +1,5 @@
 /** Writes proofs to files, and verifies them against a genesis without any network access. */
+
 import { proofFault } from '../../client/proofs/proof.ts';
 import { normaliseUtf8 } from '../../client/text/decode-text.ts';
 import { decodeResponseBase64, fromWrappedBase64 } from '../../client/transactions/transaction-file.ts';
@@ -12,7 +13,7 @@ import { decode } from '../../ledger/types/codec.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Context } from '../context.ts';
 import { readAtMost } from '../input/input-files.ts';
-import type { ModuleCli } from '../module-cli.ts';
+import type { Modules } from '../module-cli.ts';
 import type { Output } from '../output/output.ts';
 import { writeOutputFile } from '../output/output-file.ts';
 import { keyPattern } from '../output/state-entry.ts';
@@ -29,11 +30,11 @@ export function writeProof(output: Output, file: string, { bundle }: { readonly 
 }
 
 /** Returns the command that writes proofs like this one. Names all of them if that cannot be read from the proof. */
-function proofCommand(bytes: Bytes | null, modules: readonly ModuleCli[]): string {
+function proofCommand(bytes: Bytes | null, modules: Modules): string {
   const read = bytes && (isWorkBundle(bytes) ? decode(workBundle, bytes) : decode(bundle, bytes));
   const claim = read?.ok ? read.value.claim : null;
   if (claim?.type === 'transaction') return 'quorate tx proof';
-  const families = modules.flatMap(({ provable = [] }) => provable).filter(({ command }) => command !== undefined);
+  const families = modules.clis.flatMap(({ provable = [] }) => provable).filter(({ command }) => command !== undefined);
   const own = families.find(family => claim?.key.startsWith(keyPattern(family).split('*')[0]!));
   return own?.command ?? ['quorate tx proof', ...new Set(families.map(({ command }) => command))].join(' or ');
 }
@@ -42,7 +43,7 @@ function proofCommand(bytes: Bytes | null, modules: readonly ModuleCli[]): strin
 export function verifyProofFile(
   file: string,
   genesis: Genesis,
-  modules: readonly ModuleCli[],
+  modules: Modules,
   options: ProofOptions = {},
 ): VerifiedProof {
   const bytes = readProof(file, modules);
@@ -65,10 +66,10 @@ const FILE_BYTES_MAX = 3 * PROOF_BYTES_MAX;
  * Reads a proof, either binary or as base64; text never begins with the first byte of a binary proof. Returns null if
  * the file is longer than any proof.
  */
-function readProof(file: string, modules: readonly ModuleCli[]): Bytes | null {
+function readProof(file: string, modules: Modules): Bytes | null {
   const bytes = readAtMost(file, FILE_BYTES_MAX);
   if (bytes === null) return null;
   const text = fromUtf8(normaliseUtf8(bytes)) ?? '-';
-  const wrapped = modules.map(module => module.bundleIn?.(text)).find(Boolean);
+  const wrapped = modules.clis.map(module => module.bundleIn?.(text)).find(Boolean);
   return fromWrappedBase64(wrapped ?? text) ?? bytes;
 }

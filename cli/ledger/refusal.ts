@@ -27,8 +27,12 @@ const HINTS: Readonly<Record<string, string>> = {
 };
 
 /** Says what to do about a refusal. `kind` is that of the refused operation, if it is known. */
-export function refusalHint(code: string, modules: readonly Pick<ModuleCli, 'hints'>[], kind = ''): string {
-  const declared = (key: string) => modules.find(({ hints }) => hints?.[key])?.hints?.[key];
+export function refusalHint(
+  code: string,
+  modules: { readonly clis: readonly Pick<ModuleCli, 'hints'>[] },
+  kind = '',
+): string {
+  const declared = (key: string) => modules.clis.find(({ hints }) => hints?.[key])?.hints?.[key];
   return declared(`${kind} ${code}`) ?? HINTS[code] ?? declared(code) ?? `nothing was changed: ${refusalText(code)}`;
 }
 
@@ -63,7 +67,7 @@ export async function refusalOf(
   };
   const shown = (await toDisplayValue(fields, { ...display, isOwnRefusal: isOwn })) as typeof fields;
   const name = idempotency.keysIn(operations.slice(0, operation)).at(-1)?.name;
-  const explain = isOwn ? undefined : modules.find(({ reasons }) => reasons?.[code])?.reasons?.[code];
+  const explain = isOwn ? undefined : modules.clis.find(({ reasons }) => reasons?.[code])?.reasons?.[code];
   const reason = (await explain?.(shown, rpc)) ?? null;
   const concerns = reason !== null || shown.concerns === '' ? '' : ` (${shown.concerns})`;
   const what = `${kind}${concerns}${name === undefined ? '' : ` for ${name}`}`;

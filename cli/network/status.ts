@@ -1,5 +1,5 @@
 import type { ChainStatus } from '../../client/api.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
+import { createRpc } from '../../client/rpc/rpc.ts';
 import type { Credentials } from '../auth/credentials.ts';
 import { type OwnNode, ownNode } from '../auth/own-node.ts';
 import { faultOf } from '../fault.ts';
@@ -49,7 +49,7 @@ async function ask(node: NodeDirectory, credentials: Credentials): Promise<NodeS
     return { ...unknown, rpcUrl: null, reasons: [faultOf(error).message] };
   }
   const rpcUrl = own.url;
-  const rpc = rpcClient({ ...own, timeoutMs: ASK_TIMEOUT_MS, retryTimeoutMs: 0 });
+  const rpc = createRpc({ ...own, timeoutMs: ASK_TIMEOUT_MS, retryTimeoutMs: 0 }, []);
   const [answer, health] = await Promise.all([rpc.call('chain_getStatus', {}), readiness(rpcUrl, own.fetch)]);
   // The health of a node is open to those who may not call it.
   if (!answer.ok && !answer.error.code.startsWith('AUTH_')) return { ...unknown, rpcUrl };

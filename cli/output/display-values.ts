@@ -3,25 +3,25 @@
  * with their type, times in UTC. Output with --json keeps the values of the ledger.
  */
 
-import { concernsTime, findRefusal, findSchema } from '../../app/rules.ts';
 import { formatAmount } from '../../client/text/amount.ts';
-import { meaningOf } from '../../client/text/meanings.ts';
+import { concernsMeaning, meaningOf } from '../../client/text/meanings.ts';
 import { decodePrintable } from '../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { isOfInstalledModule } from '../../ledger/module/installed.ts';
+import { findSchema } from '../../ledger/module/module.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { isPublicKey } from '../../ledger/types/ids.ts';
-import type { Meaning } from '../../ledger/types/shape.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { Context } from '../context.ts';
-import { type Fields, type ModuleCli, moduleOf } from '../module-cli.ts';
+import type { Modules } from '../module-cli.ts';
+import { type Fields, moduleOf } from '../module-cli.ts';
 import { type UnitOf, unitsOfNode } from './units.ts';
 
 /** What is needed to show values. */
 export interface Display {
-  readonly modules: readonly ModuleCli[];
+  readonly modules: Modules;
   readonly unitOf: UnitOf;
   /** Whether the refusal in the value is an installed module's own. Its code then says nothing about `concerns`. */
   readonly isOwnRefusal?: boolean;
@@ -40,8 +40,8 @@ export const NOT_ASKED = 'not known: with --genesis, no node is asked';
  * Decodes an operation into its kind and the fields of its payload. A payload that cannot be decoded into fields is
  * returned as base64.
  */
-export function fieldsOf({ kind, payload }: Operation, modules: readonly ModuleCli[]): Fields {
-  const schema = findSchema(kind);
+export function fieldsOf({ kind, payload }: Operation, modules: Modules): Fields {
+  const schema = findSchema(modules.rules, kind);
   const decoded = schema === undefined ? null : decode(schema, payload);
   if (!decoded?.ok || !isFields(decoded.value)) return { kind, payload: toBase64(payload) };
   const encoded = moduleOf(modules, kind)?.encodedFields?.({ kind, payload });
@@ -90,11 +90,6 @@ async function showField(name: string, fields: Fields, owner: string, display: D
   }
   const own = typeof value === 'string' ? moduleOf(modules, owner)?.showField?.(owner, name, value) : null;
   return own ?? toDisplayValue(value, display, owner);
-}
-
-function concernsMeaning(code: string, concerns: string): Meaning | undefined {
-  if (concernsTime(code, concerns)) return 'time';
-  return findRefusal(code)?.meaning === 'amount' ? 'amount' : undefined;
 }
 
 async function amountText(units: string, fields: Fields, kind: string, unitOf: UnitOf): Promise<string> {

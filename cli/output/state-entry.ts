@@ -8,7 +8,7 @@ import { InvariantError } from '../../ledger/types/assert.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
-import type { Fields, ModuleCli, ProvableEntry } from '../module-cli.ts';
+import type { Fields, Modules, ProvableEntry } from '../module-cli.ts';
 import { toJsonValue } from './display-values.ts';
 
 /** The form of the keys of a family, with `*` for each part. */
@@ -33,13 +33,8 @@ function partsOf(family: ProvableEntry, key: string): Readonly<Record<string, st
  * Describes what was stored under `key` at `time`. Returns null if there was nothing and it is not known whether such a
  * key can exist.
  */
-export function stateEntry(
-  key: string,
-  value: Bytes | null,
-  time: Millis,
-  modules: readonly ModuleCli[],
-): Fields | null {
-  for (const family of modules.flatMap(({ provable = [] }) => provable)) {
+export function stateEntry(key: string, value: Bytes | null, time: Millis, modules: Modules): Fields | null {
+  for (const family of modules.clis.flatMap(({ provable = [] }) => provable)) {
     const named = partsOf(family, key);
     if (named === null) continue;
     if (family.describe) return { key, ...family.describe(value, time, key) };

@@ -215,7 +215,7 @@ async function referencesOf(
   options: OptionValues,
 ): Promise<ReadonlyMap<ReceiptEvent, string>> {
   const found = await Promise.all(
-    modules.map(({ statement }) => statement?.run(events, { rpc, options, idempotency })),
+    modules.clis.map(({ statement }) => statement?.run(events, { rpc, options, idempotency })),
   );
   return new Map(found.flatMap(references => [...(references ?? [])]));
 }

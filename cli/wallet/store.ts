@@ -210,7 +210,7 @@ function headOf(path: string, text: string): KeyFileHead {
 
 /** Parses an address, or looks up the name of a wallet or another account. */
 export function resolveAddress({ home, modules }: Pick<Context, 'home' | 'modules'>, text: string): Address {
-  const fault = modules.map(module => module.addressFault?.(text)).find(Boolean);
+  const fault = modules.clis.map(module => module.addressFault?.(text)).find(Boolean);
   if (fault) throw usageError(fault.message, fault.hint);
   const address = normalizeAddress(text);
   if (address !== null) return address;

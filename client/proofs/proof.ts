@@ -4,21 +4,16 @@ import { type ProofOptions, verifyProof } from '../../ledger/proof/proof.ts';
 import type { TrustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import type { ProofError, VerifiedProof } from '../../ledger/proof/verdict.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
-import { outcomeOf } from '../transactions/outcome.ts';
+import type { ModuleClients } from '../module.ts';
+import { outcomeReader } from '../transactions/outcome.ts';
 import { refusalText } from '../transactions/refusals.ts';
 import { fromBase64 } from '../transactions/transaction-file.ts';
 
 export type VerifiedTransaction = VerifiedProof & { readonly claim: { readonly type: 'transaction' } };
 
-/**
- * Verifies a `bundle` of `tx_getProof`, and returns what it proves: that the transaction `id` is final and took effect.
- * It needs no node, only the genesis of the network from a trusted source.
- *
- * Returns a fault for anything else: the code of the proof error if the proof is invalid, PROOF_OF_OTHER if it is about
- * something else, and TRANSACTION_REFUSED if the transaction is final but had no effect. For proofs of refused
- * transactions, use `verifyProof`.
- */
-export function verifyTransactionProof(
+/** `verifyTransactionProof` of the library, which app/client.ts describes. */
+export function verifyTransaction(
+  modules: ModuleClients,
   bundle: string,
   id: string,
   genesis: TrustedGenesis,
@@ -33,7 +28,7 @@ export function verifyTransactionProof(
       message: `the proof is not about transaction ${id}`,
       hint: 'ask a node for the proof of this transaction: tx_getProof',
     });
-  const refusal = refusalIn('the proof', value);
+  const refusal = refusalIn('the proof', value, modules);
   return refusal ? err(refusal) : ok(value);
 }
 
@@ -59,11 +54,11 @@ const isOfTransaction = (verified: VerifiedProof): verified is VerifiedTransacti
  * Without this check, a caller could take the proof of a refusal for a proof of success. `what` names the proof in the
  * message.
  */
-export function refusalIn(what: string, verified: VerifiedProof): Fault | null {
+export function refusalIn(what: string, verified: VerifiedProof, modules: ModuleClients): Fault | null {
   if (!isOfTransaction(verified)) return null;
   const { claim, height } = verified;
   const { id, transaction } = claim;
-  const receipt = outcomeOf(claim.receipt);
+  const receipt = outcomeReader(modules)(claim.receipt);
   if (receipt.succeeded) return null;
   const refused = transaction.body.operations[receipt.operation];
   return {

@@ -2,7 +2,7 @@
 import { type Fault, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { AccountState } from '../api.ts';
-import { type CallOptions, type Rpc, rpcClient } from '../rpc/rpc.ts';
+import { type CallOptions, createRpc, type Rpc } from '../rpc/rpc.ts';
 import { type SubscribeOptions, subscribe } from '../rpc/subscribe.ts';
 import { joinPages } from './pages.ts';
 
@@ -31,7 +31,7 @@ export async function* followAccount(
   address: string,
   options: Pick<SubscribeOptions, 'retryTimeoutMs' | 'authToken' | 'onRetry' | 'signal'> = {},
 ): AsyncGenerator<AccountState, void> {
-  const rpc = rpcClient({ urls, authToken: options.authToken });
+  const rpc = createRpc({ urls, authToken: options.authToken }, []);
   const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));
   /** The height up to which the last state includes all changes. Blocks may come faster than states are read. */
   let covered = finalHeight;

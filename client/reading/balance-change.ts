@@ -1,14 +1,10 @@
 /** Tells how the events of a receipt change the balances of accounts. */
 
-import { MODULE_CLIENTS } from '../../app/client.ts';
 import type { ReceiptEvent } from '../api.ts';
+import { HOLDING_CHANGES } from '../declared.ts';
 import type { HoldingChange, HoldingPart } from '../module.ts';
 
-const CHANGES: ReadonlyMap<string, readonly HoldingChange[]> = new Map(
-  MODULE_CLIENTS.flatMap(({ holdingChanges = {} }) => Object.entries(holdingChanges)),
-);
-
-export const holdingChangesOf = (kind: string): readonly HoldingChange[] => CHANGES.get(kind) ?? [];
+export const holdingChangesOf = (kind: string): readonly HoldingChange[] => HOLDING_CHANGES.get(kind) ?? [];
 
 /** Returns 1 if an event adds its `amount` to this part of what `account` has, -1 if it takes it, and otherwise 0. */
 export function holdingDirection(account: string, { kind, attributes }: ReceiptEvent, part: HoldingPart): number {

@@ -1,9 +1,8 @@
 /** How recent an answer has to be. Nodes and clients judge by the same rules. */
 
-import { MODULE_CLIENTS } from '../../app/client.ts';
 import type { Fault, Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import type { MethodFamily, NamedParams, Subject } from '../module.ts';
+import type { MethodFamily, ModuleClients, NamedParams, Subject } from '../module.ts';
 
 export const CONSISTENCIES = ['local', 'current', 'linearizable'] as const;
 
@@ -13,21 +12,17 @@ export const CONSISTENCIES = ['local', 'current', 'linearizable'] as const;
  */
 export type Consistency = (typeof CONSISTENCIES)[number];
 
-const FAMILIES: readonly MethodFamily[] = MODULE_CLIENTS.flatMap(({ methodFamily }) => methodFamily ?? []);
-
-const familyOf = (method: string): MethodFamily | undefined => FAMILIES.find(({ names }) => names.test(method));
+export const familyOf = (method: string, modules: ModuleClients): MethodFamily | undefined =>
+  modules.find(({ methodFamily }) => methodFamily?.names.test(method))?.methodFamily;
 
 /** Methods that write, wait, or describe one node. */
 const TIMELESS = /^(node_|mempool_|rpc\.|tx_submit)|_wait|^unsubscribe$/;
 
 /** Whether a method has the parameter `consistency`. */
-export const readsLedger = (method: string): boolean =>
-  !TIMELESS.test(method) && method !== 'subscribe' && familyOf(method) === undefined;
+export const readsLedger = (method: string, family: MethodFamily | undefined): boolean =>
+  !TIMELESS.test(method) && method !== 'subscribe' && family === undefined;
 
-/** Whether the parameters or the result of a method are secret. */
-export const isPrivateMethod = (method: string): boolean => familyOf(method)?.arePrivate === true;
-
-export function subjectOf(method: string, params: NamedParams): Subject {
+export function subjectOf(method: string, params: NamedParams, family: MethodFamily | undefined): Subject {
   if (TIMELESS.test(method)) return 'nothing';
   switch (method) {
     case 'chain_getStatus':
@@ -43,7 +38,7 @@ export function subjectOf(method: string, params: NamedParams): Subject {
     case 'chain_getNonEmptyBlocks':
       return blockSubject(params.to);
     default:
-      return familyOf(method)?.subjectOf(method, params) ?? blockSubject(params.height ?? params.block);
+      return family?.subjectOf(method, params) ?? blockSubject(params.height ?? params.block);
   }
 }
 
@@ -54,10 +49,15 @@ function blockSubject(block: unknown): Subject {
 }
 
 /** Whether an answer from the blocks up to `finalHeight` is true whichever blocks have followed. */
-export function staysTrue(subject: Subject, finalHeight: Height, answer: Result<unknown, Fault>): boolean {
+export function staysTrue(
+  subject: Subject,
+  finalHeight: Height,
+  answer: Result<unknown, Fault>,
+  family: MethodFamily | undefined,
+): boolean {
   if (subject !== 'record') return subject === 'nothing' || (subject !== 'present' && subject <= finalHeight);
   if (!answer.ok || !answer.value) return false;
   const record: NamedParams = Object(answer.value);
   if (record.status === 'pending' || record.status === 'included') return false;
-  return !FAMILIES.some(({ isPending }) => isPending?.(answer.value));
+  return !family?.isPending?.(answer.value);
 }

@@ -1,12 +1,12 @@
 /** How the calls of the JSON-RPC client reach one node, which of them share requests, and how responses are read. */
 
 import { postTo } from '#http-post';
-import { MODULE_CLIENTS } from '../../app/client.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { ErrorObject, MethodName, Methods } from '../api.ts';
+import type { ModuleClients } from '../module.ts';
 import { Batcher, batchText, callText, responsesIn, unnumberedCall } from './call-batcher.ts';
-import { isPrivateMethod, staysTrue, subjectOf } from './consistency.ts';
+import { familyOf, staysTrue, subjectOf } from './consistency.ts';
 import type { Post, Reply } from './http-post.ts';
 import { badAnswerFault, faultOf } from './node-faults.ts';
 import type { NodeUrl } from './node-url.ts';
@@ -48,16 +48,15 @@ export const forEachLane = <T>(create: (lane: Lane) => T): Record<Lane, T> => ({
   submitAndWait: create('submitAndWait'),
 });
 
-const SHARED_READS: ReadonlySet<MethodName> = new Set([
-  'chain_getStatus',
-  'account_get',
-  ...MODULE_CLIENTS.flatMap(({ sharedReads = [] }) => sharedReads),
-]);
+const isSharedRead = (method: MethodName, modules: ModuleClients): boolean =>
+  method === 'chain_getStatus' ||
+  method === 'account_get' ||
+  modules.some(({ sharedReads }) => sharedReads?.includes(method));
 
-function laneOf(method: MethodName, params: unknown): Lane | null {
+function laneOf(method: MethodName, params: unknown, modules: ModuleClients): Lane | null {
   const { height, timeoutMs, consistency } = objectOf(params);
   // An earlier state has to be rebuilt first, and a linearizable read waits for other nodes.
-  if (SHARED_READS.has(method)) return height === undefined && consistency !== 'linearizable' ? 'read' : null;
+  if (isSharedRead(method, modules)) return height === undefined && consistency !== 'linearizable' ? 'read' : null;
   // A transaction that does not become final holds up the others for its whole wait.
   if (method === 'tx_submitAndWait') return timeoutMs === BRIEF_POLL_MS ? 'submitAndWait' : null;
   return method === 'tx_submit' ? 'submit' : null;
@@ -75,45 +74,60 @@ export interface Message<T> {
   staysTrue(answer: Result<T, Fault>, finalHeight: Height): boolean;
 }
 
-export function singleCall<M extends MethodName>(method: M, params: unknown): Message<Methods[M]['result']> {
+export function singleCall<M extends MethodName>(
+  method: M,
+  params: unknown,
+  modules: ModuleClients,
+): Message<Methods[M]['result']> {
+  const family = familyOf(method, modules);
   const call = unnumberedCall(method, params);
   return {
-    isPrivate: isPrivateMethod(method),
-    lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null,
+    isPrivate: family?.arePrivate === true,
+    lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params, modules) : null,
     send: ({ post, batchers }, signal, lane) =>
       lane ? batchers[lane].call(call, signal) : post(callText(call, 0), signal, holdsReceipt(method)),
-    parse: (url, json) => resultOf(url, method, json),
-    staysTrue: (answer, finalHeight) => staysTrue(subjectOf(method, objectOf(params)), finalHeight, answer),
+    parse: (url, json) => resultOf(url, method, json, modules),
+    staysTrue: (answer, finalHeight) =>
+      staysTrue(subjectOf(method, objectOf(params), family), finalHeight, answer, family),
   };
 }
 
 export function batchCall<M extends MethodName>(
   method: M,
   params: readonly unknown[],
+  modules: ModuleClients,
 ): Message<Result<Methods[M]['result'], Fault>[]> {
+  const family = familyOf(method, modules);
   const text = batchText(params.map(callParams => unnumberedCall(method, callParams)));
   return {
-    isPrivate: isPrivateMethod(method),
+    isPrivate: family?.arePrivate === true,
     lane: null,
     send: ({ post }, signal) => post(text, signal),
     parse(url, json) {
       const responseTo = responsesIn(json);
-      const results = params.map((_, id) => resultOf(url, method, responseTo(id)));
+      const results = params.map((_, id) => resultOf(url, method, responseTo(id), modules));
       const [first] = results;
       const isRefused = !Array.isArray(json) && first?.ok === false;
       return isRefused ? first : ok(results);
     },
     staysTrue: (answers, finalHeight) =>
       !answers.ok ||
-      answers.value.every((answer, i) => staysTrue(subjectOf(method, objectOf(params[i])), finalHeight, answer)),
+      answers.value.every((answer, i) =>
+        staysTrue(subjectOf(method, objectOf(params[i]), family), finalHeight, answer, family),
+      ),
   };
 }
 
 /** The result in the JSON-RPC response to the call with the id 0. The id of an error can also be null. */
-function resultOf<M extends MethodName>(url: string, method: M, answer: unknown): Result<Methods[M]['result'], Fault> {
+function resultOf<M extends MethodName>(
+  url: string,
+  method: M,
+  answer: unknown,
+  modules: ModuleClients,
+): Result<Methods[M]['result'], Fault> {
   const { jsonrpc, id, error, result } = objectOf(answer);
   if (jsonrpc !== '2.0') return err(badAnswerFault(url));
   if (typeof error === 'object' && error !== null && (id === 0 || id === null))
-    return err(faultOf(error as ErrorObject));
-  return id === 0 && isResultOf(method, result) ? ok(result) : err(badAnswerFault(url));
+    return err(faultOf(error as ErrorObject, familyOf(method, modules)));
+  return id === 0 && isResultOf(method, result, modules) ? ok(result) : err(badAnswerFault(url));
 }

@@ -1,8 +1,8 @@
 /** Faults for what a node answers, or fails to answer. */
 
-import { MODULE_CLIENTS } from '../../app/client.ts';
 import { type Fault, FaultError, type Result } from '../../ledger/types/errors.ts';
 import type { ErrorObject } from '../api.ts';
+import type { MethodFamily } from '../module.ts';
 import { objectOf } from './untrusted-json.ts';
 
 /** Hint for browsers, which do not tell a page why a request failed. */
@@ -10,10 +10,9 @@ export const ORIGIN_HINT =
   'check that a node runs there, and that its rpc.origins in config.toml names the origin of this page';
 
 /** Converts the error object of a JSON-RPC response to a fault. Its number becomes `data.number`. */
-export function faultOf(error: ErrorObject): Fault {
+export function faultOf(error: ErrorObject, family?: MethodFamily): Fault {
   const { code: number, message, data } = error;
-  const [foreign] = MODULE_CLIENTS.flatMap(({ methodFamily }) => methodFamily?.errorDataOf?.(error) ?? []);
-  const { code, hint, message: _repeated, ...rest } = objectOf(foreign ?? data);
+  const { code, hint, message: _repeated, ...rest } = objectOf(family?.errorDataOf?.(error) ?? data);
   return {
     code: typeof code === 'string' ? code : 'RPC_ERROR',
     message: String(message),

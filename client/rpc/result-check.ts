@@ -3,9 +3,9 @@
  * the library itself relies on.
  */
 
-import { MODULE_CLIENTS } from '../../app/client.ts';
 import { isChainId } from '../../ledger/types/ids.ts';
 import type { MethodName, Methods } from '../api.ts';
+import type { ModuleClients } from '../module.ts';
 import { boolean, type Check, isObject, list, nullable, number, object, successions, text, time } from './checks.ts';
 
 const CHECKS: Partial<Record<MethodName, Check>> = {
@@ -40,8 +40,13 @@ const CHECKS: Partial<Record<MethodName, Check>> = {
     next: nullable(text),
   }),
 };
-for (const { resultChecks } of MODULE_CLIENTS) Object.assign(CHECKS, resultChecks);
 
 /** Whether the client library can read `result` as the result of `method`. */
-export const isResultOf = <M extends MethodName>(method: M, result: unknown): result is Methods[M]['result'] =>
-  result !== undefined && (CHECKS[method]?.(result) ?? true);
+export function isResultOf<M extends MethodName>(
+  method: M,
+  result: unknown,
+  modules: ModuleClients,
+): result is Methods[M]['result'] {
+  const check = CHECKS[method] ?? modules.find(({ resultChecks }) => resultChecks?.[method])?.resultChecks?.[method];
+  return result !== undefined && (check?.(result) ?? true);
+}

@@ -9,7 +9,8 @@
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 import type { MethodName, Methods } from '../api.ts';
-import { type Consistency, readsLedger } from './consistency.ts';
+import type { ModuleClients } from '../module.ts';
+import { type Consistency, familyOf, readsLedger } from './consistency.ts';
 import { createFailover, type FailoverCall, isAnswer, retryDelayOf } from './failover.ts';
 import { createClientHeights, Freshness } from './freshness.ts';
 import type { Reply } from './http-post.ts';
@@ -51,6 +52,8 @@ export interface RpcOptions extends AuthOptions {
 }
 
 export interface CallOptions {
+  /** Is sent in place of the client's `consistency`, unless the parameters name one. */
+  readonly consistency?: Consistency;
   /** How long the call asks the node to wait before it answers, in ms. It is added to the timeout of the request. */
   readonly longPollMs?: number;
   /**
@@ -137,8 +140,11 @@ const CONNECT_ERRORS = [
 
 const ONE_NETWORK_HINT = 'give a client only nodes of one network, and create a new client for a new network';
 
-/** Creates a client. Throws a `FaultError` with the code BAD_URL if a URL is invalid. */
-export function rpcClient(options: RpcOptions): Rpc {
+/**
+ * Creates a client. `modules` must include every module whose methods it will call, as they say what is private and
+ * how results are checked. Throws a `FaultError` with the code BAD_URL if a URL is invalid.
+ */
+export function createRpc(options: RpcOptions, modules: ModuleClients): Rpc {
   const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true } = options;
   let { pin } = options;
   let lastGenesisId: string | null = null;
@@ -205,19 +211,20 @@ export function rpcClient(options: RpcOptions): Rpc {
     }
   }
 
-  function prepare<P>(method: MethodName, params: P): P {
+  function prepare<P>(method: MethodName, params: P, { consistency: wanted = consistency }: CallOptions): P {
     // A retry that reached another network with the same chain id would pay there too.
     if (lastGenesisId !== null && method.startsWith('tx_submit'))
       pin ??= new NetworkPin(ONE_NETWORK_HINT, { genesisId: lastGenesisId });
-    return consistency === 'current' ? params : withConsistency(method, params, consistency);
+    const isSet = wanted !== 'current' && readsLedger(method, familyOf(method, modules));
+    return isSet ? withConsistency(params, wanted) : params;
   }
 
   return {
     call: (method, params, callOptions = {}) =>
-      callWithRetries(singleCall(method, prepare(method, params)), callOptions),
+      callWithRetries(singleCall(method, prepare(method, params, callOptions), modules), callOptions),
     callMany(method, params, callOptions = {}) {
-      const prepared = params.map(callParams => prepare(method, callParams));
-      return callInBatches(callWithRetries, nodes.length > 1, method, prepared, callOptions);
+      const prepared = params.map(callParams => prepare(method, callParams, callOptions));
+      return callInBatches(callWithRetries, nodes.length > 1, method, prepared, callOptions, modules);
     },
   };
 }
@@ -267,7 +274,7 @@ async function send<T>(
 
 /** Returns a fault unless the node says that it is of the pinned network. */
 async function identify(node: Node, pin: NetworkPin, lane: Lane | null, signal: AbortSignal): Promise<Fault | null> {
-  const message = singleCall('chain_getStatus', {});
+  const message = singleCall('chain_getStatus', {}, []);
   const reply = await message.send(node, signal, lane && message.lane);
   const status = message.parse(node.url, reply.json);
   if (!status.ok) return (status.error.code === 'BAD_ANSWER' && accessFault(node.url, reply.status)) || status.error;
@@ -297,17 +304,20 @@ async function callInBatches<M extends MethodName>(
   method: M,
   params: readonly Methods[M]['params'][],
   options: CallOptions,
+  modules: ModuleClients,
 ): Promise<Result<Methods[M]['result'], Fault>[]> {
-  if (params.length === 1) return [await call(singleCall(method, params[0]), options)];
+  if (params.length === 1) return [await call(singleCall(method, params[0], modules), options)];
   const results: Result<Methods[M]['result'], Fault>[] = [];
   const endsAt = performance.now() + (options.totalTimeoutMs ?? Number.POSITIVE_INFINITY);
   const withTimeLeft = () => ({ ...options, totalTimeoutMs: endsAt - performance.now() });
   for (let from = 0; from < params.length; from += BATCH_CALLS_MAX) {
     const batch = params.slice(from, from + BATCH_CALLS_MAX);
     const isOver = performance.now() >= endsAt;
-    const answers = isOver ? err(NOT_SENT) : await call(batchCall(method, batch), withTimeLeft());
+    const answers = isOver ? err(NOT_SENT) : await call(batchCall(method, batch, modules), withTimeLeft());
     if (answers.ok && options.longPollMs === undefined)
-      await repeatUnserved(answers.value, hasOtherNodes, i => call(singleCall(method, batch[i]), withTimeLeft()));
+      await repeatUnserved(answers.value, hasOtherNodes, i =>
+        call(singleCall(method, batch[i], modules), withTimeLeft()),
+      );
     results.push(...(answers.ok ? answers.value : batch.map(() => answers)));
   }
   return results;
@@ -354,23 +364,16 @@ export function withTimeLimit(rpc: Rpc, leftMs: () => number, signal?: AbortSign
 }
 
 /** Parameters that are given by position stay as they are. */
-const withConsistency = <P>(method: MethodName, params: P, consistency: Consistency): P =>
-  readsLedger(method) && !Array.isArray(params)
-    ? { ...params, consistency: objectOf(params).consistency ?? consistency }
-    : params;
+const withConsistency = <P>(params: P, consistency: Consistency): P =>
+  Array.isArray(params) ? params : { ...params, consistency: objectOf(params).consistency ?? consistency };
 
 /**
  * Returns a client that also gets answers from a node that is cut off, though none older than what it has seen. It is
  * for values that never change, and for building transactions, which the ledger checks itself.
  */
 export const readingLocally = (rpc: Rpc): Rpc => ({
-  call: (method, params, options) => rpc.call(method, withConsistency(method, params, 'local'), options),
-  callMany: (method, params, options) =>
-    rpc.callMany(
-      method,
-      params.map(each => withConsistency(method, each, 'local')),
-      options,
-    ),
+  call: (method, params, options) => rpc.call(method, params, { ...options, consistency: 'local' }),
+  callMany: (method, params, options) => rpc.callMany(method, params, { ...options, consistency: 'local' }),
 });
 
 /** A call while it is tried on one node after another. */

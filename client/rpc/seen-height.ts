@@ -64,7 +64,7 @@ export class SeenHeight {
 async function statusOf(post: Post, consistency: Consistency, signal: AbortSignal): Promise<ChainStatus | null> {
   const body = JSON.stringify({ jsonrpc: '2.0', method: 'chain_getStatus', params: { consistency }, id: 0 });
   const reply = await post(body, signal).catch(() => null);
-  const status = singleCall('chain_getStatus', {}).parse('', objectOf(reply).json);
+  const status = singleCall('chain_getStatus', {}, []).parse('', objectOf(reply).json);
   return status.ok ? status.value : null;
 }
 

@@ -180,7 +180,7 @@ const expired = (id: string): Fault => ({
 export function duplicateReceipt(fault: Fault, id: string): Result<FinalReceipt, Fault> {
   if (fault.code !== 'DUPLICATE') return err(fault);
   const receipt = fault.data?.receipt;
-  return isResultOf('tx_wait', receipt) && receipt.transaction === id ? ok(receipt) : err(foreignReceipt(id));
+  return isResultOf('tx_wait', receipt, []) && receipt.transaction === id ? ok(receipt) : err(foreignReceipt(id));
 }
 
 /**

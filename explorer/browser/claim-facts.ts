@@ -1,8 +1,8 @@
 /** Shows the content of a proof. All of it is read from the proof, and none is asked of a node. */
 
-import { findSchema, MODULES } from '../../app/rules.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { isOfInstalledModule, storedValue } from '../../ledger/module/installed.ts';
+import { findSchema, type LedgerModule } from '../../ledger/module/module.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
 import { type Token, tokens } from '../../ledger/system/tokens/token.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -24,9 +24,10 @@ function decoded(codec: Codec<unknown> | undefined, bytes: Bytes, scope: Scope):
 }
 
 /** Keys are declared like `tokens/balance/<symbol>/<address>`. The longest beginning tells their family. */
-function codecOfKey(key: string): Codec<unknown> | undefined {
+function codecOfKey(key: string, rules: readonly LedgerModule[]): Codec<unknown> | undefined {
   if (isOfInstalledModule(key)) return storedValue;
-  const families = MODULES.flatMap(({ state }) => Object.entries(state))
+  const families = rules
+    .flatMap(({ state }) => Object.entries(state))
     .map(([form, { entry }]) => ({ start: form.split('<')[0]!, codec: entry.codec }))
     .filter(({ start }) => key.startsWith(start));
   return families.sort((a, b) => b.start.length - a.start.length)[0]?.codec;
@@ -53,27 +54,37 @@ function provenDecimals(claim: Claim, genesis: Genesis): Decimals {
 const titled = (kind: string, content: Shown): HTMLElement =>
   element('div', {}, element('strong', {}, printable(kind)), element('div', {}, content));
 
-function contentOf(claim: Claim, genesis: Genesis, units: Units): Readonly<Record<string, Shown>> {
+function contentOf(
+  claim: Claim,
+  genesis: Genesis,
+  units: Units,
+  rules: readonly LedgerModule[],
+): Readonly<Record<string, Shown>> {
   const scopeOf = (owner: string): Scope => ({ owner, units, token: impliedToken(owner, genesis), ledger: null });
   if (claim.type === 'state') {
     const { key, value } = claim;
-    return { Key: code(key), Value: value === null ? 'none' : decoded(codecOfKey(key), value, scopeOf(key)) };
+    return { Key: code(key), Value: value === null ? 'none' : decoded(codecOfKey(key, rules), value, scopeOf(key)) };
   }
   const { sender, operations } = claim.transaction.body;
   return {
     Transaction: code(claim.id),
     Sender: code(sender),
     Operations: list(operations, ({ kind, payload }) =>
-      titled(kind, decoded(findSchema(kind), payload, scopeOf(kind))),
+      titled(kind, decoded(findSchema(rules, kind), payload, scopeOf(kind))),
     ),
     Receipt: list(claim.receipt.events, ({ kind, attributes }) => titled(kind, valuePart(attributes, scopeOf(kind)))),
   };
 }
 
 /** `told` are the decimals that the node gives the tokens of this genesis. */
-export function claimFacts({ claim, assumption }: VerifiedProof, genesis: Genesis, told: Decimals): HTMLElement[] {
+export function claimFacts(
+  { claim, assumption }: VerifiedProof,
+  genesis: Genesis,
+  told: Decimals,
+  rules: readonly LedgerModule[],
+): HTMLElement[] {
   const units = createUnits(genesis, provenDecimals(claim, genesis), told);
-  const facts = Object.entries({ ...contentOf(claim, genesis, units), Assumption: capitalize(assumption) });
+  const facts = Object.entries({ ...contentOf(claim, genesis, units, rules), Assumption: capitalize(assumption) });
   const caveats = units.caveats().map(text => element('p', { className: 'doubt' }, printable(text)));
   return [...caveats, factList(facts, 'facts')];
 }

@@ -1,4 +1,5 @@
 /** Fetches the proof that a page links to, and checks it. `explorer/proof.ts` renders the element. */
+import type { ModuleClients } from '../../client/module.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
 import type { Subject } from '../proof.ts';
 import { element } from './element.ts';
@@ -15,7 +16,12 @@ function isAbout({ claim }: VerifiedProof, subject: Subject): boolean {
 
 const OF_OTHER = { code: 'PROOF_OF_OTHER', message: 'the proof is about something else', hint: 'ask another node' };
 
-async function check(address: string, subject: Subject, isBrief: boolean): Promise<readonly HTMLElement[]> {
+async function check(
+  address: string,
+  subject: Subject,
+  isBrief: boolean,
+  modules: ModuleClients,
+): Promise<readonly HTMLElement[]> {
   const [anchor, bytes] = await Promise.all([currentAnchor(), download(address)]);
   if (!anchor.ok) return [faultLine('Not checked', anchor.error)];
   if (!bytes.ok) return [faultLine('Not checked', bytes.error)];
@@ -23,22 +29,25 @@ async function check(address: string, subject: Subject, isBrief: boolean): Promi
   const verdict = !verified.ok
     ? faultLine('Not proven', verified.error)
     : isAbout(verified.value, subject)
-      ? verdictLine(verified.value)
+      ? verdictLine(verified.value, modules)
       : faultLine('Not proven', OF_OTHER);
   return isBrief ? [verdict] : [verdict, anchorLine(anchor.value)];
 }
 
 /** With a link in it, it is an entry of a list: a button takes the place of the link, and starts the check. */
-export class ProofCheck extends HTMLElement {
-  connectedCallback(): void {
-    const isBrief = this.querySelector('a') !== null;
-    const result = element('span', { role: 'status' });
-    const run = async (): Promise<void> => {
-      result.replaceChildren('Checking the proof…');
-      result.replaceChildren(...(await check(this.dataset.proof!, JSON.parse(this.dataset.subject!), isBrief)));
-    };
-    const button = element('button', { type: 'button', className: 'plain', onclick: run }, 'check proof');
-    this.replaceChildren(...(isBrief ? [button] : []), result);
-    if (!isBrief) void run();
-  }
-}
+export const proofCheck = (modules: ModuleClients): CustomElementConstructor =>
+  class extends HTMLElement {
+    connectedCallback(): void {
+      const isBrief = this.querySelector('a') !== null;
+      const result = element('span', { role: 'status' });
+      const run = async (): Promise<void> => {
+        result.replaceChildren('Checking the proof…');
+        result.replaceChildren(
+          ...(await check(this.dataset.proof!, JSON.parse(this.dataset.subject!), isBrief, modules)),
+        );
+      };
+      const button = element('button', { type: 'button', className: 'plain', onclick: run }, 'check proof');
+      this.replaceChildren(...(isBrief ? [button] : []), result);
+      if (!isBrief) void run();
+    }
+  };

@@ -1,7 +1,8 @@
 /** Verifies a proof with the code of `quorate verify`, and says what it proves. */
 
+import type { ModuleClients } from '../../client/module.ts';
 import { proofFault } from '../../client/proofs/proof.ts';
-import { outcomeOf } from '../../client/transactions/outcome.ts';
+import { outcomeReader } from '../../client/transactions/outcome.ts';
 import { refusalText } from '../../client/transactions/refusals.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';
 import type { VerifiedProof } from '../../ledger/proof/verdict.ts';
@@ -29,14 +30,14 @@ export const faultLine = (lead: string, { code, message, hint }: Fault): HTMLEle
   line('fault', `${lead}:`, printable(` ${message}. ${capitalize(hint)}. `), element('small', {}, code));
 
 /** Why nobody should take a valid proof for that of a success; null if there is no such reason. */
-function failureIn({ claim }: VerifiedProof): string | null {
+function failureIn({ claim }: VerifiedProof, modules: ModuleClients): string | null {
   if (claim.type !== 'transaction') return null;
-  const { succeeded, code } = outcomeOf(claim.receipt);
+  const { succeeded, code } = outcomeReader(modules)(claim.receipt);
   const refused = claim.transaction.body.operations[claim.receipt.operation];
   return succeeded ? null : `it was refused, and had no effect: ${refusalText(code, refused?.kind)}`;
 }
 
-export function verdictLine(verified: VerifiedProof): HTMLElement {
+export function verdictLine(verified: VerifiedProof, modules: ModuleClients): HTMLElement {
   const { claim, height, time } = verified;
   const block = `block ${height} of ${localTime(time)}`;
   if (verified.finality === 'instant' && verified.succession !== null)
@@ -47,7 +48,7 @@ export function verdictLine(verified: VerifiedProof): HTMLElement {
         'has signed. Ask several members whether their block there is ',
       element('code', {}, verified.succession.block),
     );
-  const failure = failureIn(verified);
+  const failure = failureIn(verified, modules);
   if (failure !== null)
     return line('fault', 'Valid proof of a failure:', ` the transaction is in ${block}, but ${failure}.`);
   const depth = verified.finality === 'probabilistic' ? `, with ${verified.depth} blocks after it` : '';

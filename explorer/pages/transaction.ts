@@ -1,5 +1,5 @@
-import { concernsTime } from '../../app/rules.ts';
 import type { KnownTransaction, Receipt } from '../../client/api.ts';
+import { concernsMeaning } from '../../client/text/meanings.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { fetchRefusalText, isOwnRefusal } from '../../client/transactions/refusals.ts';
 import { utf8 } from '../../ledger/types/bytes.ts';
@@ -130,7 +130,7 @@ async function concernOf(receipt: Receipt, { known, names, modules }: View): Pro
   const { code, concerns } = receipt;
   if (names.accountMembers.has(concerns)) return accountLink(names, concerns);
   if (isOwnRefusal(code, known.transaction.operations[receipt.operation]?.kind)) return concerns;
-  if (concernsTime(code, concerns)) return timeElement(formatTimestamp(Number(concerns)));
+  if (concernsMeaning(code, concerns) === 'time') return timeElement(formatTimestamp(Number(concerns)));
   const shown = await firstAnswer(modules, ({ concern }) => concern?.(receipt, known.transaction, names));
   if (shown !== null) return shown;
   const [token, ...others] = names.tokenDecimals.keys();

@@ -1,11 +1,11 @@
 /** Selects events by module, kind or account. */
 
-import { MODULES } from '../../app/rules.ts';
 import type { ReceiptEvent } from '../../client/api.ts';
 import type { AskNode } from '../../client/module-tables.ts';
 import { fetchKinds, findModule, runningDeclarations } from '../../client/reading/declarations.ts';
 import { eventKindsOf, namesIn, spellingsOf } from '../../client/reading/event-filter.ts';
 import { isModuleName } from '../../ledger/module/installed.ts';
+import type { LedgerModule } from '../../ledger/module/module.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, type Fault, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
@@ -34,7 +34,11 @@ type Given = { readonly [K in keyof Conditions]?: Conditions[K] | undefined };
 type InstalledKinds = ReadonlyMap<string, readonly string[] | null>;
 
 /** Like {@link eventFilter}, and asks a node about modules that are not built in. Throws the faults of those calls. */
-export async function fetchEventFilter(call: AskNode, given: Given): Promise<Result<EventFilter, Fault>> {
+export async function fetchEventFilter(
+  call: AskNode,
+  given: Given,
+  rules: readonly LedgerModule[],
+): Promise<Result<EventFilter, Fault>> {
   // In the order in which they are checked.
   const named = new Set([...sorted(given.modules), ...sorted(given.kinds).map(moduleOf)].filter(isModuleName));
   const installed = new Map<string, readonly string[] | null>();
@@ -44,7 +48,7 @@ export async function fetchEventFilter(call: AskNode, given: Given): Promise<Res
     if (running === null) break;
     installed.set(name, Object.keys(running.events));
   }
-  const ofRunning = eventFilter(given, installed);
+  const ofRunning = eventFilter(given, rules, installed);
   if (ofRunning.ok) return ofRunning;
   for (const name of named) {
     const module = unwrap(await findModule(call, name));
@@ -52,14 +56,18 @@ export async function fetchEventFilter(call: AskNode, given: Given): Promise<Res
     if (module === null) break;
     installed.set(name, unwrap(await fetchKinds(call, module, 'event')));
   }
-  return eventFilter(given, installed);
+  return eventFilter(given, rules, installed);
 }
 
 /** Returns INVALID_PARAMS for conditions that no event could match. */
-export function eventFilter(given: Given, installed: InstalledKinds = new Map()): Result<EventFilter, Fault> {
+export function eventFilter(
+  given: Given,
+  rules: readonly LedgerModule[],
+  installed: InstalledKinds = new Map(),
+): Result<EventFilter, Fault> {
   const modules = sorted(given.modules);
   const kinds = sorted(given.kinds);
-  const fault = faultOf({ modules, kinds, accounts: given.accounts ?? [] }, installed);
+  const fault = faultOf({ modules, kinds, accounts: given.accounts ?? [] }, rules, installed);
   if (fault !== null) return err(fault);
   const accounts = sorted(given.accounts?.map(account => [...spellingsOf(account)].at(-1)!));
   const names = new Set(accounts);
@@ -72,8 +80,12 @@ export function eventFilter(given: Given, installed: InstalledKinds = new Map())
   });
 }
 
-function faultOf({ modules, kinds, accounts }: Conditions, installed: InstalledKinds): Fault | null {
-  const knownKinds = [...eventKindsOf(MODULES), ...installed.values().flatMap(some => some ?? [])];
+function faultOf(
+  { modules, kinds, accounts }: Conditions,
+  rules: readonly LedgerModule[],
+  installed: InstalledKinds,
+): Fault | null {
+  const knownKinds = [...eventKindsOf(rules), ...installed.values().flatMap(some => some ?? [])];
   const unchecked = [...installed.keys()].filter(name => installed.get(name) === null);
   const knownModules = sorted([...knownKinds.map(moduleOf), ...unchecked]);
   for (const name of modules) {

@@ -41,7 +41,11 @@ export async function runEventExport(
   await abortOnTerminationSignal(async signal => {
     const asking = follow ? { signal, onRetry, retryTimeoutMs: Number.POSITIVE_INFINITY } : { signal };
     const conditions = { modules: options.module, kinds: options.kind, accounts: options.account };
-    const filter = await fetchEventFilter((method, params) => rpc.call(method, params, asking), conditions);
+    const filter = await fetchEventFilter(
+      (method, params) => rpc.call(method, params, asking),
+      conditions,
+      context.modules.rules,
+    );
     if (!filter.ok) throw usageError(filter.error.message, filter.error.hint);
     const selection = { filter: filter.value, from };
     const follower = await Follower.open({ rpc, follow, signal, onRetry, anew });

@@ -1,6 +1,8 @@
 /** Final events as server-sent events, in the form, with the ids and with the filter of the exports. */
+
 import * as v from 'valibot';
 import type { FullBlock } from '../../client/reading/block-stream.ts';
+import type { LedgerModule } from '../../ledger/module/module.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { fault } from '../../server/errors.ts';
 import {
@@ -127,7 +129,7 @@ async function* messages(
 const anyOf = (text: string, example: string) => v.optional(note(text, v.array(textLike(example))));
 const listed = (given: readonly string[] = []): string[] => given.flatMap(splitList);
 
-export function eventRoute(ledger: Ledger): Route {
+export function eventRoute(ledger: Ledger, rules: readonly LedgerModule[]): Route {
   const open = new Set<AbortSignal>();
   return route({
     id: 'streamEvents',
@@ -160,7 +162,7 @@ export function eventRoute(ledger: Ledger): Route {
         kinds: listed(params.kind),
         accounts: listed(params.account),
       };
-      const filter = unwrap(await fetchEventFilter(ledger.ask, conditions));
+      const filter = unwrap(await fetchEventFilter(ledger.ask, conditions, rules));
       const start = await startOf(ledger, header('last-event-id'), params.from);
       for (const each of open) if (each.aborted) open.delete(each);
       if (open.size >= STREAMS_MAX)

@@ -1,7 +1,6 @@
 /** A route for each method of the node's API that reads the ledger, made from its declaration. */
 import * as v from 'valibot';
 import type { MethodName } from '../../client/api.ts';
-import { readsLedger } from '../../client/rpc/consistency.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import type { MethodGroup } from '../../node/composition/declarations.ts';
 import { type Method, unwrapOptional } from '../../node/rpc/method.ts';
@@ -11,7 +10,8 @@ import { type Ledger, recencyParams } from './ledger.ts';
 import { type Route, route } from './server/route.ts';
 
 /** Callers of the gateway have no signed transactions. */
-const isServed = ({ name, scope }: Method): boolean => scope === 'read' && readsLedger(name) && name !== 'tx_simulate';
+const isServed = ({ name, scope, params }: Method): boolean =>
+  scope === 'read' && 'consistency' in params.entries && name !== 'tx_simulate';
 
 const fitsQuery = (schema: v.ObjectEntries[string]): boolean =>
   ['string', 'number', 'boolean', 'picklist'].includes(unwrapOptional(schema).type);

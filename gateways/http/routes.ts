@@ -2,8 +2,8 @@
 
 import type { Nodes } from '../../cli/ledger/nodes.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
-import type { LedgerModule } from '../../ledger/module/module.ts';
 import { declarationsOf } from '../../node/composition/declarations.ts';
+import type { NodeModules } from '../../node/rpc/module-api.ts';
 import { collectionRoutes } from './collections.ts';
 import { contractRoute } from './contracts.ts';
 import { eventRoute } from './events.ts';
@@ -18,7 +18,7 @@ import { Outcomes } from './transactions/outcomes.ts';
 import { transactionRoutes } from './transactions/routes.ts';
 
 export interface GatewayPorts {
-  readonly modules: readonly LedgerModule[];
+  readonly modules: NodeModules;
   readonly nodes: Nodes;
   readonly wallet: Signatory;
   readonly metrics: Metrics;
@@ -31,10 +31,10 @@ export function gatewayRoutes({ modules, nodes, wallet, metrics, stopped, onFaul
   const ledger = createLedger(nodes);
   const outcomes = new Outcomes({ ledger, wallet, stopped, onFault });
   const routes = [
-    ...transactionRoutes({ modules, ledger, outcomes, account: wallet.address }),
+    ...transactionRoutes({ modules: modules.rules, ledger, outcomes, account: wallet.address }),
     contractRoute(ledger, wallet.address),
     queryRoute(ledger),
-    eventRoute(ledger),
+    eventRoute(ledger, modules.rules),
     ...collectionRoutes(ledger, nodes, wallet),
     ...readRoutes(declarationsOf(modules).groups, ledger),
     ...statusRoutes({ ledger, metrics, outcomes, account: wallet.address }),

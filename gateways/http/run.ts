@@ -1,7 +1,6 @@
 /** Checks the options of the command, and runs the gateway until it is stopped. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { MODULES } from '../../app/rules.ts';
 import type { Context } from '../../cli/context.ts';
 import { faultLine, faultOf, usageError } from '../../cli/fault.ts';
 import { type AuthSettings, checkHost, loadAuthSettings, openAccess } from '../../cli/gateway/access.ts';
@@ -61,7 +60,7 @@ export async function runGateway(options: RunOptions, context: Context): Promise
   const stopping = new AbortController();
   const metrics = createMetrics();
   const routes = gatewayRoutes({
-    modules: MODULES,
+    modules: await context.modules.loadNode(),
     nodes,
     wallet,
     metrics,

@@ -1,10 +1,12 @@
 /** `quorate export sql`. */
+
 import type { Command } from 'commander';
 import { contextOf } from '../../cli/context.ts';
 import { paragraph } from '../../cli/output/help.ts';
+import type { ModuleTables } from '../../client/module-tables.ts';
 import type { RunOptions } from './run.ts';
 
-export function addSqlCommand(parent: Command): void {
+export function addSqlCommand(parent: Command, loadTables: () => Promise<ModuleTables>): void {
   parent
     .command('sql')
     .description('copy the ledger into SQLite or PostgreSQL, or continue an earlier copy')
@@ -19,6 +21,6 @@ export function addSqlCommand(parent: Command): void {
     .addHelpText('after', '\nExample:\n  quorate export sql --to sqlite:ledger.db --genesis net/genesis.json')
     .action(async (options: RunOptions, command: Command) => {
       const { runExport } = await import('./run.ts');
-      await runExport(options, contextOf(command));
+      await runExport(options, contextOf(command), await loadTables());
     });
 }

@@ -1,7 +1,7 @@
 /** Runs the export for the command line: reads its options, and shows its progress. */
+
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { TABLE_SOURCE, TABLES } from '../../app/tables.ts';
 import type { Context } from '../../cli/context.ts';
 import { usageError } from '../../cli/fault.ts';
 import { pinExport } from '../../cli/gateway/network.ts';
@@ -9,6 +9,7 @@ import { readGenesis } from '../../cli/ledger/chain-info.ts';
 import { keepTrying } from '../../cli/ledger/keep-trying.ts';
 import { printable } from '../../cli/output/layout.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
+import type { ModuleTables } from '../../client/module-tables.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { progressReporter } from '../follower/progress.ts';
@@ -24,7 +25,11 @@ export interface RunOptions {
 
 const TO_HINT = 'give sqlite:FILE, or postgres://USER@HOST:PORT/DATABASE';
 
-export async function runExport(options: RunOptions, context: Context): Promise<void> {
+export async function runExport(
+  options: RunOptions,
+  context: Context,
+  { tables, source }: ModuleTables,
+): Promise<void> {
   const { follow = false } = options;
   const target = await targetOf(options);
   const genesis = genesisOf(options, context.home);
@@ -35,7 +40,7 @@ export async function runExport(options: RunOptions, context: Context): Promise<
 
   // Closing the database also leaves SQLite's in one file.
   const done = await abortOnTerminationSignal(signal =>
-    exportLedger({ rpc, target, genesis, tables: TABLES, source: TABLE_SOURCE, follow, signal, onProgress, onRetry }),
+    exportLedger({ rpc, target, genesis, tables, source, follow, signal, onProgress, onRetry }),
   );
   const added = `${done.transactions} transaction${done.transactions === 1 ? '' : 's'} added`;
   output.answer({ to, ...done }, () => `${printable(to)} has the ledger up to block ${done.height}; ${added}`);

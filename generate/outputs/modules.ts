@@ -134,25 +134,7 @@ keys are hex with their type byte. An entry of the state that is an index and a 
     refusalTable(INSTALLED_REFUSALS),
   ]);
 
-function refusalTexts(): string {
-  const texts = (refusals: LedgerModule['refusals']) =>
-    Object.entries(refusals).map(([name, { text }]) => [name, text]);
-  const all = new Map([
-    ...MODULES.flatMap(({ refusals, reasons = {} }) => [...texts(refusals), ...Object.entries(reasons)]),
-    ...texts(COMMON_REFUSALS),
-    ...texts(INSTALLED_REFUSALS),
-  ] as [string, string][]);
-  return `// Written by \`npm run generate\` from the declarations of the modules.
-// biome-ignore-all format: generated
-
-/** A copy, so that a page in a browser can explain a refusal without the rules of every module. */
-export const REFUSAL_TEXTS: ReadonlyMap<string, string> = new Map([
-${[...all].map(row => `  ${JSON.stringify(row)},\n`).join('')}]);
-`;
-}
-
 export const files = (): GeneratedFiles => ({
   'docs/reference/modules/README.md': indexPage(),
   ...Object.fromEntries(MODULES.map(module => [`docs/reference/modules/${module.name}.md`, modulePage(module)])),
-  'client/declared.ts': refusalTexts(),
 });

@@ -1,6 +1,6 @@
 /** The reference of the tables that the export writes. */
 
-import { TABLES } from '../../app/tables.ts';
+import { MODULE_TABLES } from '../../app/tables.ts';
 import type { Table } from '../../client/module-tables.ts';
 import { cursorTable } from '../../gateways/sql/cursors.ts';
 import type { GeneratedFiles } from '../main.ts';
@@ -24,6 +24,6 @@ export const files = (): GeneratedFiles => ({
   'docs/reference/sql.md': page('Tables of the export', 'the declarations in app/tables.ts', [
     `[The export](../../gateways/sql/README.md) writes these tables, with [these types](../../gateways/sql/README.md#types).
 \`height\` and \`transaction_index\` join a row to \`transactions\`.`,
-    ...[...TABLES, cursorTable].flatMap(blocksOf),
+    ...[...MODULE_TABLES.tables, cursorTable].flatMap(blocksOf),
   ]),
 });

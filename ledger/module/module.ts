@@ -1,11 +1,12 @@
 /** What a module of the ledger declares. docs/modules.md explains the contract. */
 
 import { assert } from '../types/assert.ts';
+import type { Codec } from '../types/codec.ts';
 import type { IdentifiedHeader } from '../types/header.ts';
 import type { Receipt } from '../types/receipt.ts';
 import type { Meaning } from '../types/shape.ts';
 import type { StateEntry } from './entry.ts';
-import type { ModuleHost } from './installed.ts';
+import { installedSchemaOf, type ModuleHost, moduleNameOf } from './installed.ts';
 import type { Context, OperationDefinition } from './operation.ts';
 
 export interface LedgerModule {
@@ -96,3 +97,8 @@ export const INSTALLED_REFUSALS: LedgerModule['refusals'] = {
   },
   ALREADY_SIGNED: { text: 'the member has signed this already, and others have to', concerns: "the sender's member" },
 };
+
+/** The codec of a payload, also of an installed module. */
+export const findSchema = (modules: readonly LedgerModule[], kind: string): Codec<unknown> | undefined =>
+  modules.find(({ name }) => name === moduleNameOf(kind))?.operations.find(operation => operation.kind === kind)
+    ?.schema ?? installedSchemaOf(kind);

@@ -13,6 +13,7 @@ import type { Height, Millis } from '../../ledger/types/ids.ts';
 import { type Home, loadHomeFiles } from '../home/home.ts';
 import { loadImportedState } from '../home/imported-state.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
+import type { NodeModules } from '../rpc/module-api.ts';
 import { startVerificationPool, type VerificationPool } from '../signatures/verification-pool.ts';
 import { applySuccessions, resumeChain } from '../state/resume.ts';
 import { hasDatabase } from '../storage/level/level.ts';
@@ -32,6 +33,7 @@ const THREADS_MAX = 2;
  */
 export async function verifyStore(
   home: string,
+  modules: NodeModules,
   onProgress: (height: Height, total: Height) => void,
   onMigration?: Progress,
 ): Promise<Verification> {
@@ -42,10 +44,11 @@ export async function verifyStore(
   if (!hasDatabase(join(dataDirectory, 'level'))) throw noData(dataDirectory);
   return withStore(
     opened,
-    async (store, cache, modules) => {
+    modules,
+    async (store, cache, ledgerModules) => {
       if (store.recovered.final === null && store.recovered.replay.length === 0) throw noData(dataDirectory);
       if (store.oldest > 0) throw pruned(store.oldest);
-      const rules = rulesOf(genesis, modules);
+      const rules = rulesOf(genesis, ledgerModules);
       const start = startAudit(genesis, loadImportedState(opened.path, genesis), rules, cache);
       const pool = await startThreads();
       const signatures = createSignatureAudit(rules, pool);
@@ -72,6 +75,7 @@ const TIME_UP = Symbol();
  */
 export async function dryRunStart(
   home: Home,
+  modules: NodeModules,
   forMs: Millis,
   look: (state: StateReader, hasRecord: boolean) => void,
 ): Promise<'whole' | 'part' | 'no room'> {
@@ -84,10 +88,11 @@ export async function dryRunStart(
     await withTemporaryCopy(dataDirectory, replica =>
       withStore(
         { ...home, dataDirectory: replica },
-        async (store, cache, modules) => {
+        modules,
+        async (store, cache, ledgerModules) => {
           const readOnlyStore = { ...store, commit: async () => {} };
           const loadImported = () => loadImportedState(home.path, genesis);
-          const chain = await resumeChain(genesis, modules, readOnlyStore, cache, progress, loadImported);
+          const chain = await resumeChain(genesis, ledgerModules, readOnlyStore, cache, progress, loadImported);
           await applySuccessions(chain, engines.get(genesis.consensus.engine)!.spec.certificate, readOnlyStore);
           look(chain.final.tree, store.recovered.records.size > 0);
         },

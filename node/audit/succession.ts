@@ -27,11 +27,13 @@ import { loadHome } from '../home/home.ts';
 import { loadImportedState } from '../home/imported-state.ts';
 import { replaceFile } from '../home/replace-file.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
+import type { NodeModules } from '../rpc/module-api.ts';
 import { conflictingSuccessions, resumeChain } from '../state/resume.ts';
 import type { Store } from '../storage/store.ts';
 import { withStore } from './stopped-node.ts';
 
 export interface SuccessionOptions {
+  readonly modules: NodeModules;
   /** The home of the node with the most blocks. It must be stopped. */
   readonly home: string;
   /** The validators that continue, by name or by key as `quorate validators list` shows it. */
@@ -58,7 +60,13 @@ export interface MadeSuccession {
  * store, SUCCESSION_ENGINE, NETWORK_RUNS, UNKNOWN_VALIDATOR, OWN_VALIDATOR_LEFT_OUT, the code with which the ledger
  * refuses the transaction, and LOST_NOT_NAMED.
  */
-export async function makeSuccession({ home: path, keep, lost, sign }: SuccessionOptions): Promise<MadeSuccession> {
+export async function makeSuccession({
+  home: path,
+  modules,
+  keep,
+  lost,
+  sign,
+}: SuccessionOptions): Promise<MadeSuccession> {
   const home = loadHome(path, process.env);
   const { engine } = home.genesis.consensus;
   if (engines.get(engine)!.spec.certificate === null)
@@ -67,13 +75,13 @@ export async function makeSuccession({ home: path, keep, lost, sign }: Successio
       message: `under ${engine} there is no quorum that could be lost`,
       hint: 'start the nodes that are left: they continue by themselves',
     });
-  return withStore(home, async (store, cache, modules) => {
+  return withStore(home, modules, async (store, cache, rules) => {
     // Drops successions that conflict with this ledger: they were made on a node with fewer blocks, and have to be made
     // again.
     const conflicting = conflictingSuccessions(home.genesis, store);
     const successions = home.genesis.successions.filter(succession => !conflicting.includes(succession));
     const loadImported = () => loadImportedState(home.path, home.genesis);
-    const chain = await resumeChain({ ...home.genesis, successions }, modules, store, cache, () => {}, loadImported);
+    const chain = await resumeChain({ ...home.genesis, successions }, rules, store, cache, () => {}, loadImported);
     const { validators } = activeSet.get(chain.final.tree)!;
     const time = Math.max(Date.now(), chain.final.header.time + 1);
     checkAge(chain, time);

@@ -14,6 +14,7 @@ import { withStore } from '../audit/stopped-node.ts';
 import { syncDirectory } from '../home/directory.ts';
 import { type HomeFiles, loadHomeFiles } from '../home/home.ts';
 import { isStateOf, STATE_FILE } from '../home/imported-state.ts';
+import type { NodeModules } from '../rpc/module-api.ts';
 import { hasDatabase } from '../storage/level/level.ts';
 import { levelFiles } from '../storage/temporary-copy.ts';
 import { bytesEntry, DESCRIPTION, type Entry, fileEntry, writeArchive } from './archive.ts';
@@ -46,6 +47,7 @@ export async function writeBackup(
   home: string,
   file: string,
   withKeys: boolean,
+  modules: NodeModules,
   { stage, signal }: Progress,
 ): Promise<Written> {
   const files = loadHomeFiles(home, process.env);
@@ -63,10 +65,10 @@ export async function writeBackup(
     await once(output, 'ready');
     const services = await openServiceFiles(dataDirectory, closing);
     if (services === null) throw restless();
-    const { height, data, needs } = await copyFinalData(files, copy);
+    const { height, data, needs } = await copyFinalData(files, copy, modules);
     const sealed = await privateEntries(home, dataDirectory, services);
     // After the data, so that it has whatever those blocks have run.
-    const { entries: code, ...modules } = codeEntries(home);
+    const { entries: code, ...saved } = codeEntries(home);
     const description: Description = {
       format: FORMAT,
       chainId: genesis.chainId,
@@ -94,7 +96,7 @@ export async function writeBackup(
     await rename(draft, target);
     await syncDirectory(dirname(file));
     if (lacking.length > 0) throw incomplete(target, lacking);
-    return { ...description, bytes: (await stat(file)).size, hasCollections: sealed.length > 0, modules };
+    return { ...description, bytes: (await stat(file)).size, hasCollections: sealed.length > 0, modules: saved };
   } finally {
     output.destroy();
     await rm(draft, { force: true });
@@ -120,12 +122,12 @@ interface Copied {
 }
 
 /** A node answers clients before it logs that their block is final. If it decides alone, no other has that block. */
-async function copyFinalData(files: HomeFiles, copy: string): Promise<Copied> {
-  const first = await copyData(files, copy);
+async function copyFinalData(files: HomeFiles, copy: string, modules: NodeModules): Promise<Copied> {
+  const first = await copyData(files, copy, modules);
   if (!first.mayLackBlock) return first;
   await rm(copy, { recursive: true });
   await sleep(DECISION_LOGGED_MS);
-  const second = await copyData(files, copy);
+  const second = await copyData(files, copy, modules);
   if (second.height > first.height) return second;
   throw failed(
     `the node stopped while it decided block ${first.height + 1}, which may be final and would be missing`,
@@ -137,18 +139,18 @@ async function copyFinalData(files: HomeFiles, copy: string): Promise<Copied> {
  * Copies the data, and opens the copy: that checks it, and deletes the record of votes. A validator that was restored
  * with old votes would take them for its last ones.
  */
-async function copyData(files: HomeFiles, copy: string, attempt = 1): Promise<Copied> {
+async function copyData(files: HomeFiles, copy: string, modules: NodeModules, attempt = 1): Promise<Copied> {
   try {
     await mkdir(copy, { mode: 0o700 });
     const blobs = await copyLive(files.dataDirectory, copy);
     if (blobs === null) throw restless();
-    const found = await withStore({ ...files, dataDirectory: copy }, async (store, cache, modules) => {
+    const found = await withStore({ ...files, dataDirectory: copy }, modules, async (store, cache, rules) => {
       const { replay, records, pending } = store.recovered;
       const last = replay.at(-1)?.block.header.height ?? store.final?.height ?? 0;
       const signers = (replay.at(-1)?.certificate ?? store.certificate(last))?.signatures ?? files.genesis.validators;
       const hasVoted = records.size > 0 && pending.some(({ transactions }) => transactions.length > 0);
       await store.clearRecords();
-      const needs = await neededFiles(files, store, cache, modules);
+      const needs = await neededFiles(files, store, cache, rules);
       return { height: last, needs, mayLackBlock: hasVoted && signers.length === 1 };
     });
     const level = (await levelFiles(join(copy, 'level'))).filter(name => name !== 'blobs').map(name => `level/${name}`);
@@ -161,7 +163,7 @@ async function copyData(files: HomeFiles, copy: string, attempt = 1): Promise<Co
     await rm(copy, { recursive: true, force: true });
     const { syscall, code } = error as NodeJS.ErrnoException;
     if (syscall === 'link') throw failed(`no hard links can be made in ${files.dataDirectory}: ${code}`, LINK_HINT);
-    if (attempt < COPIES_MAX) return copyData(files, copy, attempt + 1);
+    if (attempt < COPIES_MAX) return copyData(files, copy, modules, attempt + 1);
     if (!(error instanceof FaultError)) throw error;
     throw new FaultError({ ...error, message: error.message.replaceAll(copy, files.dataDirectory) });
   }

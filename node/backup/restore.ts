@@ -1,4 +1,5 @@
 /** Restores a node from its backup: see docs/backup.md. */
+
 import { createReadStream, createWriteStream, existsSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -21,6 +22,7 @@ import { isCodeFile, matchesName } from '../home/installed-code.ts';
 import { removeUnusedFiles } from '../home/key-use.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
 import { replaceLargeFile } from '../home/replace-file.ts';
+import type { NodeModules } from '../rpc/module-api.ts';
 import { DESCRIPTION, damaged, type Entry, readArchive } from './archive.ts';
 import { isHomeFile } from './backup.ts';
 import { type BackedUpCode, CODE_MAC, type RestoredCode, restoreCode } from './code.ts';
@@ -82,20 +84,25 @@ async function readBackup(file: string, { stage, signal }: Progress): Promise<Ch
 }
 
 /** Finds out what the blocks of a backup need that does not say so, by opening its ledger in a temporary directory. */
-async function findNeeds(file: string, { homeFiles, code }: Checked, progress: Progress): Promise<string[]> {
+async function findNeeds(
+  file: string,
+  { homeFiles, code }: Checked,
+  modules: NodeModules,
+  progress: Progress,
+): Promise<string[]> {
   await using home = await mkdtempDisposable(join(tmpdir(), 'quorate-backup-'));
   for (const [name, bytes] of [...homeFiles, ...code.files])
     if (!name.startsWith('keys/')) await writeDurably(join(home.path, name), Buffer.from(bytes));
   await extractData(file, home.path, progress, name => name === STATE_FILE || /^data\/(log|level)\//.test(name));
   const files = { ...loadHomeFiles(home.path, {}), dataDirectory: home.path };
-  return await withStore(files, (store, cache, modules) => neededFiles(files, store, cache, modules));
+  return await withStore(files, modules, (store, cache, rules) => neededFiles(files, store, cache, rules));
 }
 
 /** Changes no home. Throws NOT_A_BACKUP, BACKUP_DAMAGED, FORMAT_TOO_NEW and BACKUP_INCOMPLETE. */
-export async function checkBackup(file: string, progress: Progress): Promise<Checked> {
+export async function checkBackup(file: string, modules: NodeModules, progress: Progress): Promise<Checked> {
   const checked = await readBackup(file, progress);
   const { needs: listed, format } = checked.description;
-  const needs = listed ?? (format < 3 ? [] : await findNeeds(file, checked, progress));
+  const needs = listed ?? (format < 3 ? [] : await findNeeds(file, checked, modules, progress));
   const lacking = needs.filter(name => !checked.intact.has(name));
   if (lacking.length > 0) throw incomplete(file, lacking);
   return checked;

@@ -112,8 +112,8 @@ export async function openApi(
   try {
     return await startServer(rpc, {
       ...ports,
-      methods: methods(ports, modules.apis),
-      modules: modules.apis,
+      methods: methods(ports, modules),
+      modules,
       reporter,
       guard,
       genesisFile: join(home.path, 'genesis.json'),

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
+import { outcomeReader } from '../../client/transactions/outcome.ts';
 import type { Evidence } from '../../consensus/core.ts';
 import { createAdmissionContext } from '../../ledger/admission.ts';
 import type { FinalBlock } from '../../ledger/chain.ts';
@@ -90,6 +91,7 @@ export async function createConsensus(context: Context, ledger: Ledger, votesLos
     report: reportEquivocations(evidence.add, log),
   });
   const reader: ChainReader = chainReader({
+    outcomeOf: outcomeReader(context.modules.clients),
     chain,
     store,
     agreement,
@@ -135,6 +137,7 @@ function createTransactionPath(context: Context, { chain, store, inForce }: Ledg
   });
   const throughput = createThroughput();
   const intake = new Intake({
+    outcomeOf: outcomeReader(context.modules.clients),
     rules: chain.rules,
     pool,
     verifier,

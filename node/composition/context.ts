@@ -1,5 +1,4 @@
 import type { CoreModule } from '../../consensus/core.ts';
-import type { LedgerModule } from '../../ledger/module/module.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
 import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import type { Home } from '../home/home.ts';
@@ -8,13 +7,13 @@ import type { Log, LogLevel } from '../log/log.ts';
 import type { Metrics } from '../monitoring/metrics.ts';
 import type { createRequestFaults } from '../monitoring/request-faults.ts';
 import type { WriteWatch } from '../monitoring/write-watch.ts';
-import type { ModuleApi } from '../rpc/module-api.ts';
+import type { NodeModules } from '../rpc/module-api.ts';
 import type { Service } from '../rpc/services.ts';
 
 /** What every part of a node can use. */
 export interface Context extends Pick<Lifecycle, 'onStop' | 'restart' | 'fatal'> {
   readonly home: Home;
-  readonly modules: { readonly rules: readonly LedgerModule[]; readonly apis: readonly ModuleApi[] };
+  readonly modules: NodeModules;
   readonly networkId: Hash;
   readonly module: CoreModule<unknown>;
   readonly log: Log & LogLevel;

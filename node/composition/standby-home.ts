@@ -18,6 +18,7 @@ import { inheritAccess } from '../home/related-homes.ts';
 import { installFile } from '../home/replace-file.ts';
 import { moduleValuesOf } from '../home/settings.ts';
 import { peerAddress } from '../network/multiaddr.ts';
+import type { NodeModules } from '../rpc/module-api.ts';
 import { beginRecord } from '../signer/server.ts';
 import { resumeChain } from '../state/resume.ts';
 import { hasDatabase } from '../storage/level/level.ts';
@@ -25,13 +26,13 @@ import { hasDatabase } from '../storage/level/level.ts';
 const UNSPECIFIED: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
 
 /** Returns the engine that was in force when a node stopped. Throws the faults of opening its store. */
-export async function lastEngineOf(home: Home): Promise<string> {
+export async function lastEngineOf(home: Home, modules: NodeModules): Promise<string> {
   const { genesis, dataDirectory } = home;
   // Opening the store would create one.
   if (!hasDatabase(join(dataDirectory, 'level'))) return genesis.consensus.engine;
-  return withStore(home, async (store, cache, modules) => {
+  return withStore(home, modules, async (store, cache, ledgerModules) => {
     const loadImported = () => loadImportedState(home.path, genesis);
-    const { rules, head } = await resumeChain(genesis, modules, store, cache, () => {}, loadImported);
+    const { rules, head } = await resumeChain(genesis, ledgerModules, store, cache, () => {}, loadImported);
     return configAfter(rules, head).engine;
   });
 }

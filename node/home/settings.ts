@@ -6,11 +6,11 @@
 
 import { isIP, isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
-import { MODULE_SETTINGS, type ModuleSettings } from '../../app/settings.ts';
 import { durationMs } from '../../client/text/duration.ts';
 import { keyTypeOf, parsePublicKey } from '../../ledger/crypto/keys.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { type Endpoint, endpointText, isLoopback, parseEndpoint } from '../../server/endpoint.ts';
+import { MODULE_SETTINGS } from './module-settings.ts';
 
 export interface Setting<T> {
   /** Completes "… must be". */
@@ -50,6 +50,11 @@ function integerOrAuto(min: number, max: number, summary: string): Setting<numbe
     fromText: text => (text === 'auto' ? text : number.fromText(text)),
   };
 }
+
+/** The section of a module: integers, by their key. */
+export type ModuleSettings = Readonly<
+  Record<string, { readonly initial: number; readonly min: number; readonly max: number; readonly summary: string }>
+>;
 
 type ModuleSections = {
   readonly [S in keyof typeof MODULE_SETTINGS]: Record<keyof (typeof MODULE_SETTINGS)[S], Setting<number>>;

@@ -4,6 +4,7 @@
  * or this node may not have fetched it yet.
  */
 
+import type { OutcomeOf } from '../../client/transactions/outcome.ts';
 import {
   type AdmissionContext,
   checkAgainstState,
@@ -32,6 +33,7 @@ export type Admission =
   | { readonly type: 'refused'; readonly fault: Fault };
 
 export interface OutcomePorts {
+  readonly outcomeOf: OutcomeOf;
   readonly rules: Rules;
   readonly pool: Pick<Mempool, 'has' | 'droppedForBudgetOf'>;
   /** The state and time at which a transaction would be recorded now. */
@@ -142,7 +144,7 @@ export function createOutcomes(ports: OutcomePorts): Outcomes {
   function explain(transaction: IdentifiedTransaction, refusal: LedgerRefusal): Fault {
     if (refusal.code === 'AFTER_NOT_RECORDED') return forgottenDependency(transaction) ?? refusalFault(refusal);
     const final = finalOf(transaction.id, refusal);
-    return final === null ? refusalOf(transaction, refusal) : duplicateFault(final);
+    return final === null ? refusalOf(transaction, refusal) : duplicateFault(final, ports.outcomeOf);
   }
 
   /** The outcome of a transaction that waits, here or on other nodes. */

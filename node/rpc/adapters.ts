@@ -3,6 +3,7 @@
  * All of them only read, except {@link Submitter}.
  */
 
+import type { OutcomeOf } from '../../client/transactions/outcome.ts';
 import type { Evidence } from '../../consensus/core.ts';
 import { finalityDepthOf } from '../../consensus/own-params.ts';
 import type { Rules } from '../../ledger/admission.ts';
@@ -42,6 +43,7 @@ import type { Store } from '../storage/store.ts';
 import type { ChainReader, NodeReader, PoolReader, RecordedTransaction, StateReader, Submitter } from './ports.ts';
 
 export interface ChainPorts {
+  readonly outcomeOf: OutcomeOf;
   readonly chain: Chain;
   readonly store: Store;
   readonly agreement: Pick<Agreement, 'blocksBehind'>;
@@ -67,6 +69,7 @@ export function chainReader({
   waiters,
   scheduler,
   now,
+  outcomeOf,
 }: ChainPorts): ChainReader {
   const { own } = genesis.consensus;
   const idsAt = recentValues(
@@ -77,6 +80,7 @@ export function chainReader({
     ids => ids.length * ID_TEXT_BYTES,
   );
   return {
+    outcomeOf,
     get oldestHeight() {
       return store.oldest;
     },

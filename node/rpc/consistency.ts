@@ -1,5 +1,7 @@
 /** Keeps methods from passing old state off as the present, and gives them the parameter `consistency`. */
+
 import * as v from 'valibot';
+import type { MethodFamily } from '../../client/module.ts';
 import { CONSISTENCIES, readsLedger, staysTrue, subjectOf } from '../../client/rpc/consistency.ts';
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import { scopeFault } from '../../server/auth/scopes.ts';
@@ -61,15 +63,16 @@ const byName = ({ positions }: Method, given: Params): Readonly<Record<string, u
 /** Answers on a node that is behind or cut off, if later blocks cannot change the answer or the node catches up. */
 async function callLagging(
   method: Method,
+  family: MethodFamily | undefined,
   given: Params,
   context: CallContext,
   { chain, lag }: ConsistencyPorts,
 ): Promise<Answer> {
-  const subject = subjectOf(method.name, byName(method, given));
+  const subject = subjectOf(method.name, byName(method, given), family);
   const { finalHeight } = chain;
   if (subject === 'record') {
     const answer = await method.call(given, context);
-    if (staysTrue(subject, finalHeight, answer)) return answer;
+    if (staysTrue(subject, finalHeight, answer, family)) return answer;
   } else if (subject === 'nothing' || (subject !== 'present' && subject <= finalHeight))
     return method.call(given, context);
   const refusal = scopeFault(context.scopes, method.scope) ?? (await lag.awaitCurrent(context));
@@ -77,12 +80,12 @@ async function callLagging(
   return resumeCall(context, () => (context.isCancelled ? err(cancelled()) : method.call(given, context)));
 }
 
-export function withConsistency(method: Method, ports: ConsistencyPorts): Method {
+export function withConsistency(method: Method, family: MethodFamily | undefined, ports: ConsistencyPorts): Method {
   const { lag, readIndex } = ports;
-  const isChecked = method.name !== STATE_PROOF && subjectOf(method.name, {}) !== 'nothing';
+  const isChecked = method.name !== STATE_PROOF && subjectOf(method.name, {}, family) !== 'nothing';
   function callCurrent(given: Params, context: CallContext): Awaitable<Answer> {
     if (isChecked && (lag.confirmation() !== null || !lag.isCurrent()))
-      return callLagging(method, given, context, ports);
+      return callLagging(method, family, given, context, ports);
     const confirmation = method.name === STATUS ? lag.confirmation() : null;
     if (confirmation === null) return method.call(given, context);
     return confirmation.then(() =>
@@ -90,7 +93,7 @@ export function withConsistency(method: Method, ports: ConsistencyPorts): Method
     );
   }
 
-  if (!readsLedger(method.name)) return { ...method, local: method, call: callCurrent };
+  if (!readsLedger(method.name, family)) return { ...method, local: method, call: callCurrent };
   const isDeclared = 'consistency' in method.params.entries;
   const positions = isDeclared ? method.positions : [...method.positions, ['consistency']];
   const position = positions.findIndex(([name]) => name === 'consistency');

@@ -6,7 +6,6 @@
 
 import { isGeneratorFunction } from 'node:util/types';
 import * as v from 'valibot';
-import { isPrivateMethod } from '../../client/rpc/consistency.ts';
 import { assert } from '../../ledger/types/assert.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
@@ -126,7 +125,6 @@ export function method<const P extends v.ObjectEntries, const R extends v.Generi
   assert(positions.flat().length === names.length, `${name}: a parameter has no position, or two`);
   for (const code of errors) assert(KNOWN_ERRORS.has(code), `${name}: the error ${code} is not declared`);
   const parse = createParser(params, positions);
-  const isPrivate = isPrivateMethod(name);
   return {
     ...definition,
     scope,
@@ -136,7 +134,6 @@ export function method<const P extends v.ObjectEntries, const R extends v.Generi
     call(given, context) {
       const refusal = scopeFault(context.scopes, scope);
       if (refusal) return err(refusal);
-      if (isPrivate && context.isPlain) return err(fault('TLS_NEEDED', 'private values do not travel over plain HTTP'));
       const checked = parse(given);
       return checked.ok ? handler(checked.value, context) : checked;
     },

@@ -4,6 +4,8 @@
  */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { ModuleClients } from '../../client/module.ts';
+import type { ModulePages } from '../../explorer/module-pages.ts';
 import type { InstalledModule } from '../../ledger/module/installed.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
@@ -23,6 +25,16 @@ import type { Feed, Frame } from './subscriptions/subscriber.ts';
 import type { Topic } from './subscriptions/topics.ts';
 
 export type { BlockIndex, BlockIndexReader, HistoryIndex, PayloadMention, StateIndex, Subjects, Topic };
+
+/** All that the modules of a program give a node. */
+export interface NodeModules {
+  readonly rules: readonly LedgerModule[];
+  readonly apis: readonly ModuleApi[];
+  readonly clients: ModuleClients;
+  readonly pages: readonly ModulePages[];
+  /** The scripts of the explorer: file name → code. */
+  loadScripts(): Promise<ReadonlyMap<string, string>>;
+}
 
 export interface ModuleApi {
   readonly name: string;
@@ -107,11 +119,7 @@ export function indexesOf(modules: readonly ModuleApi[]): StoredIndexes & { read
 }
 
 /** Returns the rules of the node with this home, once they can run. */
-export async function loadModules(
-  rules: readonly LedgerModule[],
-  apis: readonly ModuleApi[],
-  home: string,
-): Promise<readonly LedgerModule[]> {
+export async function loadModules({ rules, apis }: NodeModules, home: string): Promise<readonly LedgerModule[]> {
   await Promise.all(apis.map(api => api.load?.()));
   return [...rules, ...apis.flatMap(api => api.rulesIn?.(home) ?? [])];
 }

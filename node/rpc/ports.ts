@@ -3,6 +3,7 @@
  * readers that it uses. They return values of the ledger's own types, which the API converts to JSON.
  */
 
+import type { OutcomeOf } from '../../client/transactions/outcome.ts';
 import type { Evidence, Status } from '../../consensus/core.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import type { EnvelopeReader } from '../../ledger/mempool/envelopes.ts';
@@ -109,6 +110,7 @@ export interface IncludedTransaction extends RecordedTransaction {
  * at once and block the event loop.
  */
 export interface ChainReader {
+  readonly outcomeOf: OutcomeOf;
   /** Looks at every peer and every validator, so ordinary reads must not call it. */
   syncStatus(): SyncStatus;
   status(): ChainStatus;

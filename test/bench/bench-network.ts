@@ -3,11 +3,12 @@
  */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { rpcClient } from '../../app/client.ts';
 import { nodeHomes } from '../../cli/network/directory.ts';
 import type { AccountPlan } from '../../cli/network/plan.ts';
 import { killNode, runningPid, stopNetworkWithParent, stopNode } from '../../cli/network/process.ts';
 import { networkUp } from '../../cli/network/up.ts';
-import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
+import type { Rpc } from '../../client/rpc/rpc.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { createFundedNetwork, type Sender } from '../support/funded-network.ts';

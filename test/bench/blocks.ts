@@ -1,5 +1,5 @@
 /** Reads the final blocks of a node, either afterwards or as they appear. */
-import { rpcClient } from '../../client/rpc/rpc.ts';
+import { rpcClient } from '../../app/client.ts';
 import { pause } from '../../client/rpc/timer.ts';
 import type { BenchNode } from './bench-network.ts';
 

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { publicKeyOf, sign } from '#crypto';
+import { NODE_MODULES } from '../../app/node.ts';
 import { MODULES } from '../../app/rules.ts';
 import { sourceOf } from '../../ledger/build.ts';
 import type { Chain } from '../../ledger/chain.ts';
@@ -19,7 +20,7 @@ import { loadKey } from '../../server/key-file.ts';
 /** Opens the chain and the store of the stopped node in `home` for `use`. */
 export function withChain<T>(home: string, use: (chain: Chain, store: Store) => Promise<T>): Promise<T> {
   const opened = loadHome(home, {});
-  return withStore(opened, async (store, cache) =>
+  return withStore(opened, NODE_MODULES, async (store, cache) =>
     use(await resumeChain(opened.genesis, MODULES, store, cache, () => {}), store),
   );
 }

@@ -4,7 +4,8 @@
  * and followed until it is final, to measure latency.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
+import { rpcClient } from '../../app/client.ts';
+import type { Rpc } from '../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { identify } from '../../ledger/crypto/ids.ts';
 import { decode } from '../../ledger/types/codec.ts';

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { publicKeyOf } from '#crypto';
-import { findOperation, MODULES } from '../../app/rules.ts';
+import { MODULES } from '../../app/rules.ts';
 import { operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import { accountAddress } from '../../ledger/crypto/keys.ts';
@@ -16,6 +16,7 @@ import { type Codec, decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import type { ChainId, TransactionId } from '../../ledger/types/ids.ts';
 import { encodeTransaction } from '../../ledger/types/transaction.ts';
 import { presentTransaction, presentValue } from '../../node/rpc/presentation.ts';
+import { findOperation } from '../support/modules.ts';
 import { WORDS } from '../unit/explorer/operation-words.ts';
 
 const DOCS = join(import.meta.dirname, '../../docs');

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, s
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
+import { NODE_MODULES } from '../../app/node.ts';
 import { readiness } from '../../cli/network/readiness.ts';
 import { withStore } from '../../node/audit/stopped-node.ts';
 import { loadHome } from '../../node/home/home.ts';
@@ -125,7 +126,7 @@ test('a lone validator that stopped between its vote and the record of the decis
   expect(height).toBeGreaterThanOrEqual(payment.height);
   rmSync(file);
   const undecided = makeChain(height + 2, { transactions: 1 }).blocks.at(-1)!;
-  await withStore(loadHome(node.home, {}), store => store.persist([], [undecided]));
+  await withStore(loadHome(node.home, {}), NODE_MODULES, store => store.persist([], [undecided]));
   expect(await expectRefusal(['node', 'backup', '--home', node.home, '--out', file])).toBe('BACKUP_FAILED');
   expect(existsSync(file)).toBe(false);
 });

@@ -1,9 +1,10 @@
 /** A network with staking, on which tokens have moved in every way that there is. */
 import { publicKeyOf } from '#crypto';
+import { rpcClient } from '../../app/client.ts';
 import { type NodeHome, nodeHomes } from '../../cli/network/directory.ts';
 import { type AccountPlan, plannedAddress } from '../../cli/network/plan.ts';
 import { networkUp } from '../../cli/network/up.ts';
-import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
+import type { Rpc } from '../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';

@@ -3,9 +3,9 @@ import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { rpcClient } from '../../app/client.ts';
 import { logPath, runningPid } from '../../cli/network/process.ts';
 import { readiness } from '../../cli/network/readiness.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
 import { startCollection } from '../modules/collections/e2e/network.ts';
 import { needs } from '../support/needs.ts';

@@ -2,8 +2,8 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, type TestContext } from 'vitest';
+import { rpcClient } from '../../app/client.ts';
 import { logPath } from '../../cli/network/process.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';

@@ -4,8 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
+import { rpcClient } from '../../app/client.ts';
 import type { FinalReceipt } from '../../client/api.ts';
-import { type Rpc, rpcClient } from '../../client/rpc/rpc.ts';
+import type { Rpc } from '../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';

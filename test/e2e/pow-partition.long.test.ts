@@ -2,7 +2,7 @@
  * Splits four miners into two halves, for less time than blocks need to become final. The fork must end on one chain.
  */
 import { expect, it } from 'vitest';
-import { rpcClient } from '../../client/rpc/rpc.ts';
+import { rpcClient } from '../../app/client.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { TOKEN } from '../support/funded-network.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { rpcClient } from '../../app/client.ts';
 import { runningPid } from '../../cli/network/process.ts';
 import { networkStatus } from '../../cli/network/status.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import { unwrap } from '../../ledger/types/errors.ts';

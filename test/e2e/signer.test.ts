@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { rpcClient } from '../../app/client.ts';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { stopNode } from '../../cli/network/process.ts';
 import { readiness } from '../../cli/network/readiness.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
 import { eventually } from '../support/wait-until.ts';
 import { makePayment } from './load.ts';
 import {

@@ -1,8 +1,8 @@
 import { appendFileSync, cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { rpcClient } from '../../app/client.ts';
 import { stopNode } from '../../cli/network/process.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../client/transactions/submit.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';

@@ -2,6 +2,7 @@
  * Two of four organisations are lost, so there is no quorum. The others continue with a succession: a block, defined in
  * genesis.json, that replaces the validator set. Returning nodes can follow, and proofs name the succession.
  */
+
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

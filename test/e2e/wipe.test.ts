@@ -1,10 +1,10 @@
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, type TestContext } from 'vitest';
+import { rpcClient } from '../../app/client.ts';
 import { logPath, stopNode } from '../../cli/network/process.ts';
 import { readiness } from '../../cli/network/readiness.ts';
 import type { Block } from '../../client/api.ts';
-import { rpcClient } from '../../client/rpc/rpc.ts';
 import { LONG } from '../support/long.ts';
 import { eventually } from '../support/wait-until.ts';
 import { expectVerified } from './kill.ts';

@@ -4,7 +4,6 @@
  */
 import { describe, expect, it } from 'vitest';
 import { publicKeyOf, sha256, sign } from '#crypto';
-import { findOperation, operationKinds } from '../../app/rules.ts';
 import { genesisOf } from '../../cli/network/plan.ts';
 import { createTransactionBody, operationOf, signTransaction } from '../../client/transactions/transaction.ts';
 import { message as pbftMessage } from '../../consensus/bft/codec.ts';
@@ -39,6 +38,7 @@ import { hello, validatorBinding } from '../../node/network/hello.ts';
 import { branch, certifiedBlock, expectedCertifiedBlock, syncQuestion } from '../../node/sync/messages.ts';
 import { commission, declared, pack, ship, transform } from '../modules/supply/rules/event-builders.ts';
 import { ACME, amount, LOT, PALLET, SERIAL, to } from '../modules/supply/rules/ids.ts';
+import { findOperation, operationKinds } from '../support/modules.ts';
 import { sealed } from '../support/sealed.ts';
 import { makeChain, setOf } from '../unit/ledger/proof/proof-chain.ts';
 import { mineChain, workGenesis } from '../unit/ledger/proof/work-chain.ts';

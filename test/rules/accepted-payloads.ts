@@ -1,7 +1,7 @@
-import { findOperation } from '../../app/rules.ts';
 import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { DecodeFailure, Reader } from '../../ledger/types/reader.ts';
+import { findOperation } from '../support/modules.ts';
 import { withoutStackTraces } from '../support/stack-traces.ts';
 
 /**

@@ -9,10 +9,10 @@ import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
-import { operationKinds } from '../../app/rules.ts';
 import { fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../ledger/types/codec.ts';
 import { type Operation, transaction } from '../../ledger/types/transaction.ts';
+import { operationKinds } from '../support/modules.ts';
 import { acceptedBytes, largestNumbers } from './accepted-payloads.ts';
 import {
   type Ledger,

@@ -24,7 +24,7 @@ export function registerWalletStatement(wallet: Command): void {
   )
     .option('--token <symbol>', 'only this token', parseTokenSymbol)
     .option('--csv', 'CSV output');
-  for (const option of modulesOf(wallet).flatMap(module => module.statement?.options() ?? []))
+  for (const option of modulesOf(wallet).clis.flatMap(module => module.statement?.options() ?? []))
     statementCommand.addOption(option);
   statementCommand
     .addHelpText(

@@ -2,7 +2,7 @@
 
 import { sha256Hex } from '#crypto';
 import type { FinalReceipt } from '../../../client/api.ts';
-import { type RpcOptions, rpcClient } from '../../../client/rpc/rpc.ts';
+import { createRpc, type RpcOptions } from '../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
@@ -32,6 +32,7 @@ import {
   valueIn,
 } from '../rules/version.ts';
 import { asResult, createListings, type Listings, type ReadOptions } from './listings.ts';
+import { collectionsClient } from './module.ts';
 import { completeNamed, findNamed, namedSession, withoutRepetitions } from './once.ts';
 import { makeDisclosure, makeProof } from './proof.ts';
 import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
@@ -268,7 +269,10 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     delete: (key, given = {}) => write(key, 'deletion', EMPTY, given),
     purge,
     anchor: (version, operations = []) =>
-      sendTransaction(rpcClient(options), signer, [operationOf(anchor, { name, version }), ...operations]),
+      sendTransaction(createRpc(options, [collectionsClient]), signer, [
+        operationOf(anchor, { name, version }),
+        ...operations,
+      ]),
     proof: version => withNode(node => makeProof(node, version)),
     disclosure: version => withNode(node => makeDisclosure(node, version)),
   };

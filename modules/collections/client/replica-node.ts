@@ -1,13 +1,14 @@
 /** Chooses the node of a collection. An ordinary client would fail over to any node, and show it the values. */
 
 import { parseNodeUrls } from '../../../client/rpc/node-url.ts';
-import { type Rpc, type RpcOptions, rpcClient } from '../../../client/rpc/rpc.ts';
+import { createRpc, type Rpc, type RpcOptions } from '../../../client/rpc/rpc.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import { asVaultFault, type Signatory } from '../../../client/wallet/signing-key.ts';
 import { parsePublicKey } from '../../../ledger/crypto/keys.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
 import { ACCESS_MS_MAX } from '../protocol/access.ts';
+import { collectionsClient } from './module.ts';
 import { signAccess } from './signing.ts';
 
 export type Signer = Signatory;
@@ -59,7 +60,9 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
 /** Returns a function that runs calls on the node that has worked last, or else on the next that keeps the collection. */
 export function replicaNodes(collection: string, signer: Signer, options: RpcOptions): WithNode {
   const clients = parseNodeUrls(options.urls, options.authToken).map(({ authToken }, at) =>
-    rpcClient({ ...options, urls: [options.urls[at]!], authToken, retryTimeoutMs: 0, consistency: 'local' }),
+    createRpc({ ...options, urls: [options.urls[at]!], authToken, retryTimeoutMs: 0, consistency: 'local' }, [
+      collectionsClient,
+    ]),
   );
   let last: { readonly at: number; readonly node: ReplicaNode; readonly since: Millis } | null = null;
   return async use => {

@@ -1,4 +1,5 @@
 /** Queries the ledgers of a deal, and formats its status. */
+
 import { Option } from 'commander';
 import {
   accept,
@@ -22,11 +23,12 @@ import { wordsOf } from '../../../client/text/enum-words.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
 import { err, type Fault, FaultError, ok, unwrap } from '../../../ledger/types/errors.ts';
 import { type ChainId, isChainId, type TransactionId } from '../../../ledger/types/ids.ts';
+import { dealsClient } from '../client/module.ts';
 import { type DealView, dealStatus, dealStatusText, fetchDealView } from '../client/status.ts';
 
 export const parseChainId = accept<ChainId>(isChainId, 'chain id', 'see quorate deal ledgers');
 
-export const parseOtherNodes = (urls: string): Nodes => nodesAt(urls.split(','));
+export const parseOtherNodes = (urls: string): Nodes => nodesAt({ urls: urls.split(','), clients: [dealsClient] });
 
 export const othersOption = (what = 'a node of another ledger of the deal'): Option =>
   new Option('--other <url>', `${what}; give the option once for each`)

@@ -1,11 +1,11 @@
 import { type Command, Option } from 'commander';
+import type { Modules } from '../../../cli/module.ts';
 import {
   type ChainInfo,
   type Context,
   chainInfoFromNode,
   contextOf,
   isWithoutNode,
-  type ModuleCli,
   type Nodes,
   paragraph,
   parseBaseUnits,
@@ -229,7 +229,7 @@ async function checkCompletable(
   decider: DealLedger | null,
   others: readonly DealLedger[],
   opener: Address,
-  modules: readonly ModuleCli[],
+  modules: Modules,
 ): Promise<void> {
   const ledgers = decider === null ? others : [decider, ...others];
   for (const { rpc, chainId } of ledgers) {
@@ -247,12 +247,7 @@ async function checkCompletable(
     }
 }
 
-const partyFault = (
-  { code, concerns }: Refusal,
-  token: string,
-  ledger: ChainId,
-  modules: readonly ModuleCli[],
-): FaultError =>
+const partyFault = ({ code, concerns }: Refusal, token: string, ledger: ChainId, modules: Modules): FaultError =>
   new FaultError({
     code,
     message: `${concerns} cannot take part in a payment of ${token} on ${ledger}: ${refusalText(code)}`,

@@ -1,6 +1,6 @@
 /** Who has deployed a contract, and who has called it. */
+
 import * as v from 'valibot';
-import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
 import {
@@ -25,6 +25,7 @@ import {
   transactionIdText,
   type ValueOf,
 } from '../../../node/module.ts';
+import { failureIn } from '../client/module.ts';
 import { callsKey, deploymentKey } from '../indexes/calls.ts';
 import type { Hex } from '../rules/port.ts';
 import { type CallSearch, createCallSearch } from './call-search.ts';
@@ -59,7 +60,7 @@ const present = ({ transaction, receipt, height, index, time }: RecordedTransact
   height,
   index,
   time: formatTimestamp(time),
-  succeeded: outcomeOf(receipt).succeeded,
+  succeeded: receipt.succeeded && failureIn(receipt) === null,
   isDeployment: receipt.events.some(
     ({ kind, attributes }) => kind === 'evm.executed' && attributes.created === contract,
   ),

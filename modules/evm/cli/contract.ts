@@ -121,10 +121,10 @@ async function sendInvocation(
   // Only this command has the ABI for a custom error.
   const REVERTED = async ({ concerns }: Fields) =>
     `the contract has reverted with ${revertText(invocation.abi, concerns as Hex)}`;
-  const modules = context.modules.map(module =>
+  const clis = context.modules.clis.map(module =>
     module.name === 'evm' ? { ...module, reasons: { REVERTED } } : module,
   );
-  await send({ ...context, modules, describeReceipt }, options, async synced => {
+  await send({ ...context, modules: { ...context.modules, clis }, describeReceipt }, options, async synced => {
     invocation = await prepare(synced);
     // With these, the transaction meets another state than the present one, or may have changed it already.
     const isForNow = options.once === undefined && options.after === undefined && options.offline === undefined;

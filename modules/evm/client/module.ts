@@ -15,7 +15,7 @@ function reverted(output: string): Failure {
 }
 
 /** The ledger records a failed Ethereum transaction as a success, so that its nonce is used. */
-function failureIn({ code, concerns, events: [first] }: RecordedOutcome): Failure | null {
+export function failureIn({ code, concerns, events: [first] }: RecordedOutcome): Failure | null {
   if (code === 'REVERTED') return reverted(concerns);
   if (code === 'HALTED' && concerns !== '') return { code, concerns, reason: concerns };
   if (first?.kind !== 'evm.executed') return null;

@@ -90,10 +90,11 @@ async function hashNamed(rpc: Rpc, wanted: string): Promise<string> {
 }
 
 async function get(wanted: string, { out }: { readonly out: string }, command: Command): Promise<void> {
-  const { rpc, urls, output } = contextOf(command);
+  const { rpc, urls, clients, output } = contextOf(command);
   const hash = await hashNamed(rpc, wanted);
   // No node is current while a quorum has stopped for the lack of it, and the hash vouches for the answer.
-  const { bundle } = unwrap(await nodesAt(urls, 'local').rpc.call('module_getBundle', { hash }));
+  const local = nodesAt({ urls, clients, consistency: 'local' });
+  const { bundle } = unwrap(await local.rpc.call('module_getBundle', { hash }));
   if (hashOf(bundle) !== hash)
     throw otherHash('what the node has sent', hashOf(bundle), hash, 'ask another node with --rpc');
   writeBundleFile(out, bundle);

@@ -2,9 +2,10 @@
 
 import type { KeyValue, Topics } from '../../../client/api.ts';
 import { joinPages } from '../../../client/reading/pages.ts';
-import { rpcClient } from '../../../client/rpc/rpc.ts';
+import { createRpc } from '../../../client/rpc/rpc.ts';
 import { type SubscribeOptions, subscribe } from '../../../client/rpc/subscribe.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { kvClient } from './module.ts';
 
 /** A value that a key had when {@link followKeys} began, or a change since then. */
 export interface FollowedValue extends Omit<KeyValue, 'member' | 'value'> {
@@ -28,7 +29,7 @@ export async function* followKeys(
   const known = new Map<string, number>();
   let start = options;
   if (options.from === undefined) {
-    const rpc = rpcClient({ urls, authToken: options.authToken });
+    const rpc = createRpc({ urls, authToken: options.authToken }, [kvClient]);
     // Begin with the block after this one, so that no change during the following calls is missed.
     const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));
     start = { genesisId, ...options, from: `${finalHeight + 1}:0` };

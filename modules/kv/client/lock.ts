@@ -6,7 +6,7 @@
 import type { FinalReceipt, KeyValue } from '../../../client/api.ts';
 import { isTransient } from '../../../client/rpc/node-faults.ts';
 import type { AuthOptions } from '../../../client/rpc/node-url.ts';
-import { type Rpc, rpcClient } from '../../../client/rpc/rpc.ts';
+import { createRpc, type Rpc } from '../../../client/rpc/rpc.ts';
 import { backoffMs, pause, startTimer, TIMER_MS_MAX } from '../../../client/rpc/timer.ts';
 import { refusalFault } from '../../../client/transactions/refusals.ts';
 import { LEFT_MS_MIN, submitUntilFinal } from '../../../client/transactions/submit.ts';
@@ -21,6 +21,7 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { isUncontended, type Turn, Waiter } from './lock-queue.ts';
+import { kvClient } from './module.ts';
 
 export interface LockOptions extends AuthOptions {
   /** URLs of nodes of the network, at least one. */
@@ -97,7 +98,7 @@ const LATE_ATTEMPTS_MAX = 3;
  */
 export async function acquireLock(key: string, options: LockOptions): Promise<Result<Lock, Fault>> {
   if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
-  const rpc = options.rpc ?? rpcClient(options);
+  const rpc = options.rpc ?? createRpc(options, [kvClient]);
   const isFree = await isUncontended(rpc, key, options.signal);
   if (!isFree.ok) return isFree;
   const taken = isFree.value ? await takeNow(rpc, key, options) : null;
@@ -149,7 +150,7 @@ export async function tryAcquireLock(
   options: Omit<LockOptions, 'onWaiting'>,
 ): Promise<Result<Lock | null, Fault>> {
   if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
-  const rpc = options.rpc ?? rpcClient(options);
+  const rpc = options.rpc ?? createRpc(options, [kvClient]);
   // Reading first is free, whereas a refused transaction stays on the ledger.
   const held = await rpc.call('kv_get', { key }, options.signal && { signal: options.signal });
   if (held.ok) return ok(null);

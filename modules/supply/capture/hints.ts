@@ -5,4 +5,4 @@ import { REFUSALS } from '../rules/refusals.ts';
 export const SUPPLY_HINTS: Readonly<Record<string, string>> = REFUSALS;
 
 /** Says what to do about a refused event or line of stock. */
-export const supplyHint = (code: string): string => refusalHint(code, [{ hints: SUPPLY_HINTS }]);
+export const supplyHint = (code: string): string => refusalHint(code, { clis: [{ hints: SUPPLY_HINTS }] });

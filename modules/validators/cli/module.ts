@@ -1,3 +1,4 @@
+import type { Modules } from '../../../cli/module.ts';
 import { type Fields, fieldsOf, type ModuleCli, NOT_ASKED, NOT_KNOWN } from '../../../cli/module.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { fetchTransaction } from '../../../client/transactions/recorded-transaction.ts';
@@ -45,7 +46,7 @@ export const validatorsCli: ModuleCli = {
 /** By the kinds of the operations that propose. */
 const CHANGE_TYPES = new Map(PROPOSING.map(([{ kind }, type]) => [kind, type]));
 
-async function changeVotedOn({ kind, proposal }: Fields, rpc: Rpc | null): Promise<Fields | null> {
+async function changeVotedOn({ kind, proposal }: Fields, rpc: Rpc | null, modules: Modules): Promise<Fields | null> {
   if (kind !== vote.kind && kind !== withdraw.kind) return null;
   if (rpc === null) return { change: NOT_ASKED };
   const known = await fetchTransaction(rpc, proposal as TransactionId);
@@ -53,7 +54,7 @@ async function changeVotedOn({ kind, proposal }: Fields, rpc: Rpc | null): Promi
   // The id stays with the last one, if the transaction has decided others at once.
   const proposing = known.value.body.operations.findLast(({ kind }) => CHANGE_TYPES.has(kind));
   if (proposing === undefined) return null;
-  const { kind: _, ...fields } = fieldsOf(proposing, []);
+  const { kind: _, ...fields } = fieldsOf(proposing, modules);
   const type = CHANGE_TYPES.get(proposing.kind);
   return type ? { change: { type, ...fields } } : fields;
 }

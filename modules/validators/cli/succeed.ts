@@ -46,7 +46,7 @@ async function succeed(
   { node, keep, lost = [], wallet: names, ...options }: SucceedOptions,
   command: Command,
 ): Promise<void> {
-  const { home, output } = contextOf(command);
+  const { home, modules, output } = contextOf(command);
   checkNotRunning(node);
   const wallets: Wallet[] = [];
   // Open the wallets one after the other, because each may ask for its passphrase.
@@ -56,6 +56,7 @@ async function succeed(
   const { makeSuccession } = await loadSuccession();
   const succession = await makeSuccession({
     home: node,
+    modules: await modules.loadNode(),
     keep,
     lost,
     sign: (chainId, validUntil, operation) =>

@@ -2,8 +2,10 @@
  * Routes for JSON-RPC calls and binary transactions. They are registered apart from the routes of web pages, so that
  * the hooks that only pages need do not slow them down.
  */
+
 import { isUtf8 } from 'node:buffer';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { OutcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { cancelled, errorText, fault, responseBacklogFull } from '../../../server/errors.ts';
 import { isPipelined, sendError, sendJson } from '../../../server/http/response.ts';
@@ -86,7 +88,7 @@ export function serveCalls(app: FastifyInstance, dispatcher: Dispatcher, ports: 
       if (context.isCancelled) return sendError(reply, cancelled());
       const admissions = await submitter.submit(transactions.value, context.caller);
       const busy = busyForAll(admissions);
-      const text = busy ? '' : admissionsText(admissions);
+      const text = busy ? '' : admissionsText(admissions, chain.outcomeOf);
       const failure = createReservation(context)(text.length) ? busy : afterExecution(responseBacklogFull());
       dispatcher.recordCall('v1_transactions', failure?.code ?? null, performance.now() - began);
       return failure ? sendError(reply, failure) : sendJson(reply, text);
@@ -107,15 +109,15 @@ function busyForAll(admissions: readonly Admission[]): Fault | null {
   return first?.type === 'refused' && admissions.every(isBusy) ? first.fault : null;
 }
 
-function admissionsText(admissions: readonly Admission[]): string {
+function admissionsText(admissions: readonly Admission[], outcomeOf: OutcomeOf): string {
   const texts = new Array<string>(admissions.length);
   for (let i = 0; i < texts.length; i++) {
     // A busy node refuses all of them with the same object.
     const isSame = i > 0 && admissions[i] === admissions[i - 1];
-    texts[i] = isSame ? texts[i - 1]! : admissionText(admissions[i]!);
+    texts[i] = isSame ? texts[i - 1]! : admissionText(admissions[i]!, outcomeOf);
   }
   return `[${texts.join(',')}]`;
 }
 
-const admissionText = (admission: Admission): string =>
-  admission.type === 'admitted' ? `{"id":"${admission.id}"}` : JSON.stringify(presentAdmission(admission));
+const admissionText = (admission: Admission, outcomeOf: OutcomeOf): string =>
+  admission.type === 'admitted' ? `{"id":"${admission.id}"}` : JSON.stringify(presentAdmission(admission, outcomeOf));

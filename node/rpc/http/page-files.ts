@@ -4,9 +4,9 @@ import { hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { loadScripts } from '../../../app/page-scripts.ts';
 import { fault } from '../../../server/errors.ts';
 import { sendError } from '../../../server/http/response.ts';
+import type { NodeModules } from '../module-api.ts';
 import type { ContextOf } from './api-routes.ts';
 
 /** Bytes of a file that count as one call. */
@@ -17,13 +17,22 @@ interface Script {
   readonly tag: string;
 }
 
-async function readScripts(): Promise<ReadonlyMap<string, Script>> {
+async function readScripts({ loadScripts }: Pick<NodeModules, 'loadScripts'>): Promise<ReadonlyMap<string, Script>> {
   const texts = [...(await loadScripts())];
   return new Map(texts.map(([name, code]) => [name, { bytes: Buffer.from(code), tag: `"${hash('sha256', code)}"` }]));
 }
 
-/** `genesisFile` is the path of the node's genesis.json. */
-export function servePageFiles(app: FastifyInstance, genesisFile: string | undefined, contextOf: ContextOf): void {
+export interface PageFilePorts {
+  readonly modules: Pick<NodeModules, 'loadScripts'>;
+  /** The path of the node's genesis.json. */
+  readonly genesisFile?: string;
+}
+
+export function servePageFiles(
+  app: FastifyInstance,
+  { modules, genesisFile }: PageFilePorts,
+  contextOf: ContextOf,
+): void {
   const options = { config: { isPage: true } };
   let scripts: ReturnType<typeof readScripts> | undefined;
 
@@ -34,7 +43,7 @@ export function servePageFiles(app: FastifyInstance, genesisFile: string | undef
   }
 
   app.get<{ Params: { name: string } }>('/scripts/:name', options, async (request, reply) => {
-    scripts ??= readScripts().catch(error => {
+    scripts ??= readScripts(modules).catch(error => {
       scripts = undefined;
       throw error;
     });

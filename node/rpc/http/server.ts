@@ -22,7 +22,7 @@ import { noteShortStep, type Scheduler } from '../../../server/scheduling/schedu
 import type { Dispatcher } from '../json-rpc.ts';
 import type { Lag } from '../lag.ts';
 import { type CallContext, LARGE_BYTES, type Method, VALUE_BYTES } from '../method.ts';
-import type { ModuleApi, ModulePorts } from '../module-api.ts';
+import type { ModulePorts, NodeModules } from '../module-api.ts';
 import type { NodeReader, Reporter, ServerReporter, Submitter } from '../ports.ts';
 import { BODY_BYTES_MAX, type ContextOf, serveCalls } from './api-routes.ts';
 import { guardRoutes, type Needs } from './auth-routes.ts';
@@ -63,7 +63,7 @@ export interface ServerOptions extends AllowedOrigins, QuotaOptions {
 
 export interface ServerPorts extends ModulePorts {
   readonly methods: readonly Method[];
-  readonly modules: readonly ModuleApi[];
+  readonly modules: Pick<NodeModules, 'apis' | 'pages' | 'loadScripts'>;
   readonly node: NodeReader;
   readonly lag: Lag;
   readonly submitter: Submitter;
@@ -208,7 +208,7 @@ function createApp(options: ServerOptions, ports: ServerPorts, closing: AbortSig
   );
   const { chain, state, node, lag } = ports;
   const routePorts = { chain, state, lag, contextOf, recordCall, beginHeader: finalHeightHeader(chain, node) };
-  for (const { routes } of ports.modules) if (routes) app.register(async scope => routes(scope, routePorts));
+  for (const { routes } of ports.modules.apis) if (routes) app.register(async scope => routes(scope, routePorts));
   app.register(async pages => servePages(pages, { ...ports, dispatcher }, contextOf));
   return app;
 }

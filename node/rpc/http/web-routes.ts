@@ -18,6 +18,7 @@ import { PROTOCOL_VERSION } from '../../network/hello.ts';
 import type { Dispatcher } from '../json-rpc.ts';
 import type { Lag } from '../lag.ts';
 import { type CallContext, LARGE_BYTES } from '../method.ts';
+import type { NodeModules } from '../module-api.ts';
 import type { ChainReader, NodeReader } from '../ports.ts';
 import type { ContextOf } from './api-routes.ts';
 import { cookieToken, serveSignIn } from './auth-routes.ts';
@@ -27,6 +28,7 @@ import { servePageFiles } from './page-files.ts';
 import { workbook } from './workbook.ts';
 
 export interface PagePorts {
+  readonly modules: Pick<NodeModules, 'pages' | 'loadScripts'>;
   readonly dispatcher: Dispatcher;
   readonly chain: ChainReader;
   readonly node: NodeReader;
@@ -59,7 +61,7 @@ export function servePages(app: FastifyInstance, ports: PagePorts, contextOf: Co
     },
   });
   serveExplorer(app, ports, contextOf);
-  servePageFiles(app, ports.genesisFile, contextOf);
+  servePageFiles(app, ports, contextOf);
   serveHealth(app, ports);
   if (ports.guard.needsToken) serveSignIn(app, ports.guard, contextOf);
 }
@@ -88,7 +90,7 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
       const content = answer.ok ? answer.value : faultPage(answer.error);
       if (content.type === 'redirect') return reply.redirect(content.to);
       if (content.type === 'spreadsheet') return download(reply, content.name).send(content.stream);
-      const body = content.type === 'file' ? content.bytes : renderPage(content, layout);
+      const body = content.type === 'file' ? content.bytes : renderPage(content, layout, ports.modules.pages);
       if (body.length >= LARGE_BYTES && !context.tryReserve(body.length))
         return sendError(reply, fault('BUSY', 'too many large pages are being sent'));
       if (content.type === 'page') return reply.type('text/html; charset=utf-8').send(body);
@@ -96,7 +98,7 @@ function serveExplorer(app: FastifyInstance, ports: PagePorts, contextOf: Contex
     };
 
   const options = { config: { isPage: true } };
-  for (const [path, handle] of Object.entries(routes(() => readiness(chain, node))))
+  for (const [path, handle] of Object.entries(routes(() => readiness(chain, node), ports.modules.pages)))
     app.get(path, options, serve(handle));
   const notFound = serve(async () => err(fault('NOT_FOUND', 'there is no such page', { hint: 'search for it above' })));
   app.get('/*', options, function (request, reply) {

@@ -1,5 +1,4 @@
 import * as v from 'valibot';
-import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import { ACCOUNT_PREFIX } from '../../../ledger/system/members/account.ts';
 import { hasAny, holdingOf, tokens } from '../../../ledger/system/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
@@ -99,10 +98,11 @@ function presentHistoryItem(
   { transaction, receipt, height, index, time }: RecordedTransaction,
   of: Address,
   purposes: readonly Purpose[],
+  chain: ChainReader,
 ) {
   const { sender } = transaction.body;
   const events = sender === of ? receipt.events : eventsNaming(receipt.events, of, sender, purposes);
-  return { ...outcomeOf(receipt), events, height, index, time: formatTimestamp(time), sender };
+  return { ...chain.outcomeOf(receipt), events, height, index, time: formatTimestamp(time), sender };
 }
 
 function getHistory(chain: ChainReader, purposes: readonly Purpose[]): Method {
@@ -123,7 +123,9 @@ function getHistory(chain: ChainReader, purposes: readonly Purpose[]): Method {
     errors: HISTORY_ERRORS,
     async handler({ address, ...request }, context) {
       if (!isAddress(address)) return err(badAddress('address'));
-      return historyPage(chain, address, request, context, recorded => presentHistoryItem(recorded, address, purposes));
+      return historyPage(chain, address, request, context, recorded =>
+        presentHistoryItem(recorded, address, purposes, chain),
+      );
     },
   });
 }

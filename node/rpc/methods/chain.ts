@@ -1,6 +1,5 @@
 import * as v from 'valibot';
 import { RESPONSE_BYTES_MAX } from '../../../client/rpc/response-size.ts';
-import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import { receiptBytes } from '../../../ledger/budget/measure.ts';
 import { LIMITS_DEFAULT } from '../../../ledger/genesis/genesis.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -260,7 +259,10 @@ function* presentTransactions(chain: ChainReader, { block }: StoredBlock, operat
   for (const [i, transaction] of block.transactions.entries()) {
     yield;
     const receipt = receipts?.[i];
-    presented.push({ ...presentTransaction(transaction, operations), receipt: receipt ? outcomeOf(receipt) : null });
+    presented.push({
+      ...presentTransaction(transaction, operations),
+      receipt: receipt ? chain.outcomeOf(receipt) : null,
+    });
     // Measuring small transactions would slow down ordinary blocks.
     if (transaction.size >= BYTES_PER_CALL) length += JSON.stringify(presented.at(-1)).length;
     else if (receipt) length += receiptBytes(receipt);

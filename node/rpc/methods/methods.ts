@@ -1,6 +1,9 @@
 import * as v from 'valibot';
+import { familyOf } from '../../../client/rpc/consistency.ts';
 import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
-import { ok } from '../../../ledger/types/errors.ts';
+import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
+import { scopeFault } from '../../../server/auth/scopes.ts';
+import { fault } from '../../../server/errors.ts';
 import type { Scheduler } from '../../../server/scheduling/scheduler.ts';
 import type { LogLevel } from '../../log/log.ts';
 import type { ReadIndex } from '../../read-index/read-index.ts';
@@ -8,7 +11,7 @@ import { withConsistency } from '../consistency.ts';
 import type { Lag } from '../lag.ts';
 import type { Method } from '../method.ts';
 import { method } from '../method.ts';
-import type { ModuleApi, ModuleMethodPorts, ModulePorts } from '../module-api.ts';
+import type { ModuleMethodPorts, ModulePorts, NodeModules } from '../module-api.ts';
 import { openRpcDocument } from '../openrpc/document.ts';
 import type { NodeReader, PoolReader, Prover, Submitter } from '../ports.ts';
 import { subscriptionApi } from '../subscriptions/subscription.ts';
@@ -40,6 +43,15 @@ function discover(methods: readonly Method[], modules: readonly LedgerModule[]):
   });
 }
 
+function encryptedOnly(method: Method): Method {
+  const refusal = (): Fault => fault('TLS_NEEDED', 'private values do not travel over plain HTTP');
+  return {
+    ...method,
+    call: (given, context) =>
+      context.isPlain ? err(scopeFault(context.scopes, method.scope) ?? refusal()) : method.call(given, context),
+  };
+}
+
 export interface MethodPorts extends ModulePorts {
   readonly ledgerModules: readonly LedgerModule[];
   readonly submitter: Submitter;
@@ -56,7 +68,10 @@ export interface MethodPorts extends ModulePorts {
 }
 
 /** Returns all methods of the API: those of the node, and those of the modules. */
-export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Method[] {
+export function methods(
+  ports: MethodPorts,
+  { apis: modules, clients }: Pick<NodeModules, 'apis' | 'clients'>,
+): Method[] {
   const { chain, state, pool, prover, node, submitter, lag, services = new Map() } = ports;
   const { methods: subscriptions, feedOf } = subscriptionApi(ports, services, modules);
   const purposes = modules.flatMap(module => module.purpose ?? []);
@@ -72,6 +87,9 @@ export function methods(ports: MethodPorts, modules: readonly ModuleApi[]): Meth
     pollValidators(ports.readIndex),
     promote(node, chain),
     ...subscriptions,
-  ].map(method => withConsistency(method, { chain, lag, readIndex: ports.readIndex }));
+  ].map(method => {
+    const family = familyOf(method.name, clients);
+    return withConsistency(family?.arePrivate ? encryptedOnly(method) : method, family, ports);
+  });
   return [discover(all, ports.ledgerModules), ...all];
 }

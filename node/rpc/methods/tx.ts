@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { outcomeOf } from '../../../client/transactions/outcome.ts';
+import type { OutcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -90,14 +90,14 @@ export interface TxPorts {
 }
 
 export function txMethods(ports: TxPorts, operations: KnownOperations): Method[] {
-  const { chain, submitter, pool, prover } = ports;
+  const { chain, pool, prover } = ports;
   return [
-    submit(submitter),
-    submitBatch(submitter),
+    submit(ports),
+    submitBatch(ports),
     submitAndWait(ports),
     wait(ports),
     get(chain, pool, operations),
-    simulate(submitter),
+    simulate(ports),
     getProof(prover),
   ];
 }
@@ -115,18 +115,18 @@ function transactionBytes(text: string, parameter = 'tx'): Result<Bytes, Fault> 
 }
 
 /** The outcome of a submission as a result: the id, or why the transaction was not accepted. */
-function admissionResult(admission: Admission): Result<{ id: TransactionId }, Fault> {
+function admissionResult(admission: Admission, outcomeOf: OutcomeOf): Result<{ id: TransactionId }, Fault> {
   switch (admission.type) {
     case 'admitted':
       return ok({ id: admission.id });
     case 'refused':
       return err(admission.fault);
     case 'final':
-      return err(duplicateFault(admission.final));
+      return err(duplicateFault(admission.final, outcomeOf));
   }
 }
 
-function submit(submitter: Submitter): Method {
+function submit({ submitter, chain }: TxPorts): Method {
   return method({
     name: 'tx_submit',
     scope: 'submit',
@@ -140,7 +140,7 @@ function submit(submitter: Submitter): Method {
       const bytes = transactionBytes(tx);
       if (!bytes.ok) return bytes;
       const [admission] = await submitter.submit([bytes.value], caller);
-      const result = admissionResult(admission!);
+      const result = admissionResult(admission!, chain.outcomeOf);
       return result.ok ? ok(result.value.id) : result;
     },
   });
@@ -156,7 +156,7 @@ const errorShape = named(
   }),
 );
 
-function submitBatch(submitter: Submitter): Method {
+function submitBatch({ submitter, chain }: TxPorts): Method {
   return method({
     name: 'tx_submitBatch',
     scope: 'submit',
@@ -190,7 +190,8 @@ function submitBatch(submitter: Submitter): Method {
         transactions.push(decoded.value);
       }
       if (bytes > SUBMIT_BYTES_MAX) return err(tooManyBytes(bytes));
-      return ok((await submitter.submit(transactions, caller)).map(presentAdmission));
+      const admissions = await submitter.submit(transactions, caller);
+      return ok(admissions.map(admission => presentAdmission(admission, chain.outcomeOf)));
     },
   });
 }
@@ -198,8 +199,8 @@ function submitBatch(submitter: Submitter): Method {
 export const tooManyBytes = (bytes: number): Fault =>
   fault('TOO_MANY_TRANSACTIONS', `${bytes} bytes of transactions are above the limit of ${SUBMIT_BYTES_MAX}`);
 
-export function presentAdmission(admission: Admission) {
-  const result = admissionResult(admission);
+export function presentAdmission(admission: Admission, outcomeOf: OutcomeOf) {
+  const result = admissionResult(admission, outcomeOf);
   return result.ok ? result.value : { error: errorObject(result.error) };
 }
 
@@ -236,7 +237,7 @@ async function waitFor(
     case 'refused':
       return err(waited.fault);
     case 'final':
-      return ok(presentFinalReceipt(waited.final));
+      return ok(presentFinalReceipt(waited.final, ports.chain.outcomeOf));
   }
 }
 
@@ -259,8 +260,8 @@ function submitAndWait(ports: WaitPorts): Method {
       if (!bytes.ok) return bytes;
       const [admission] = await ports.submitter.submit([bytes.value], context.caller);
       // The transaction was submitted before and is final: the caller asked for the receipt, so this is not an error.
-      if (admission!.type === 'final') return ok(presentFinalReceipt(admission!.final));
-      const admitted = admissionResult(admission!);
+      if (admission!.type === 'final') return ok(presentFinalReceipt(admission!.final, ports.chain.outcomeOf));
+      const admitted = admissionResult(admission!, ports.chain.outcomeOf);
       if (!admitted.ok) return admitted;
       const { id } = admitted.value;
       const waited = await waitFor(ports, id, timeoutMs, context);
@@ -336,7 +337,7 @@ function get(chain: ChainReader, pool: PoolReader, operations: KnownOperations):
         status: included ? 'included' : recorded ? 'final' : 'pending',
         transaction: presentTransaction(transaction, operations),
         raw: toBase64(encodeTransaction(transaction)),
-        receipt: recorded && outcomeOf(recorded.receipt),
+        receipt: recorded && chain.outcomeOf(recorded.receipt),
         height: recorded?.height ?? null,
         index: recorded?.index ?? null,
         block: recorded?.block ?? null,
@@ -348,7 +349,7 @@ function get(chain: ChainReader, pool: PoolReader, operations: KnownOperations):
   });
 }
 
-function simulate(submitter: Submitter): Method {
+function simulate({ submitter, chain }: TxPorts): Method {
   return method({
     name: 'tx_simulate',
     summary: 'Returns the receipt that a transaction would get now, without recording it.',
@@ -363,7 +364,7 @@ function simulate(submitter: Submitter): Method {
       const bytes = transactionBytes(tx);
       if (!bytes.ok) return bytes;
       const simulated = await submitter.simulate(bytes.value, caller);
-      return simulated.ok ? ok(outcomeOf(simulated.value)) : simulated;
+      return simulated.ok ? ok(chain.outcomeOf(simulated.value)) : simulated;
     },
   });
 }

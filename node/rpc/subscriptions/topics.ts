@@ -1,7 +1,6 @@
 /** The topics of subscriptions: which items a final block has for each topic, and which of them match a filter. */
 
 import * as v from 'valibot';
-import { outcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
 import {
@@ -130,7 +129,8 @@ const transactions: Topic<typeof transactionItem> = {
     const receipts = chain.receipts(height) ?? [];
     const matches = concernFilter && (yield* concernFilter(receipts, () => transactionsOf(chain, height)));
     const candidates =
-      matches?.indexes ?? (yield* transactionsByKindOrOutcome(receipts, () => transactionsOf(chain, height), filter));
+      matches?.indexes ??
+      (yield* transactionsByKindOrOutcome(receipts, () => transactionsOf(chain, height), filter, chain.outcomeOf));
     if (candidates?.size === 0) return;
     const transactions = matches?.transactions ?? transactionsOf(chain, height);
     const time = formatTimestamp(chain.header(height)!.header.time);
@@ -141,7 +141,7 @@ const transactions: Topic<typeof transactionItem> = {
       const transaction = transactions[index]!;
       const summary = summaryOf(transaction);
       const { sender } = summary;
-      const { succeeded, code, reason } = outcomeOf(receipts[index]!);
+      const { succeeded, code, reason } = chain.outcomeOf(receipts[index]!);
       if (filter.succeeded !== undefined && filter.succeeded !== succeeded) continue;
       if (filter.sender !== undefined && filter.sender !== sender) continue;
       const operations = summary.operations.map(operation => operation.kind);

@@ -2,7 +2,7 @@
  * Narrows down a block for the `kind` and `succeeded` filters of transactions, with an index that subscribers share.
  */
 
-import { outcomeOf } from '../../../client/transactions/outcome.ts';
+import type { OutcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../../ledger/types/transaction.ts';
@@ -27,6 +27,7 @@ export function* transactionsByKindOrOutcome(
   receipts: readonly Receipt[],
   readTransactions: () => readonly IdentifiedTransaction[],
   { kind, succeeded }: { readonly kind?: string | undefined; readonly succeeded?: boolean | undefined },
+  outcomeOf: OutcomeOf,
 ): Coroutine<ReadonlySet<number> | null> {
   if (kind === undefined && succeeded !== false) return null;
   const index: TransactionKinds = indexes.get(receipts) ?? { byKind: new Map(), refused: new Set(), read: 0 };

@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { findOperation, MODULES, operationKinds } from '../../../app/rules.ts';
+import { MODULES } from '../../../app/rules.ts';
 import { createComponents } from '../../../gateways/http/openapi/schemas.ts';
 import { parseBody } from '../../../gateways/http/server/json-body.ts';
 import { encodePayload } from '../../../gateways/http/transactions/payload.ts';
 import { typedRequestBody } from '../../../gateways/http/transactions/request.ts';
 import { toHex, utf8 } from '../../../ledger/types/bytes.ts';
+import { findOperation, operationKinds } from '../../support/modules.ts';
 
 const { operations: vectors } = JSON.parse(
   readFileSync(new URL('../../../docs/vectors.json', import.meta.url), 'utf8'),

@@ -5,12 +5,13 @@ import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { rpcClient } from '../../../app/client.ts';
 import { stopNode } from '../../../cli/network/process.ts';
 import { networkUp } from '../../../cli/network/up.ts';
 import { openWallet } from '../../../cli/wallet/store.ts';
 import { onceKey, onceValue } from '../../../client/idempotency/idempotency.ts';
 import { type SendOptions, sendOperations } from '../../../client/idempotency/send.ts';
-import { type Rpc, rpcClient } from '../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { waitUntilFinal } from '../../../client/transactions/submit.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Wallet } from '../../../client/wallet/wallet.ts';

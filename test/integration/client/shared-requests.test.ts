@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { rpcClient } from '../../../app/client.ts';
 import { BATCH_REQUESTS_MAX, JOINED_CALLS_MAX } from '../../../client/rpc/call-batcher.ts';
-import { type CallOptions, type RpcOptions, rpcClient } from '../../../client/rpc/rpc.ts';
+import type { CallOptions, RpcOptions } from '../../../client/rpc/rpc.ts';
 import { settings } from '../../../node/home/settings.ts';
 import { waitUntil } from '../../support/wait-until.ts';
 import { failure, type StubAnswer, startStubServer } from '../../unit/client/stub-server.ts';

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { MODULE_PAGES } from '../../../app/pages.ts';
 import { routes } from '../../../explorer/routes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { fault } from '../../../server/errors.ts';
@@ -98,7 +99,7 @@ test('pages count towards the rate limit, and say when to try again', async () =
 });
 
 test('no address causes an internal error', async () => {
-  const paths = Object.keys(routes(() => ({ ready: true, reasons: [] })));
+  const paths = Object.keys(routes(() => ({ ready: true, reasons: [] }), MODULE_PAGES));
   const names = [
     'q',
     'order',

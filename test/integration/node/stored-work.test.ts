@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { NODE_MODULES } from '../../../app/node.ts';
 import { createNetwork } from '../../../cli/network/create.ts';
 import { pow } from '../../../consensus/pow/core.ts';
 import { sourceOf } from '../../../ledger/build.ts';
@@ -188,7 +189,7 @@ describe('verifyStore', () => {
     await close();
     const level = await openLevel(join(home, 'data', 'level'));
     await damage(level).finally(() => level.close());
-    return (await verifyStore(home, () => {})).findings;
+    return (await verifyStore(home, NODE_MODULES, () => {})).findings;
   };
 
   test('finds nothing in an intact chain', async () => {

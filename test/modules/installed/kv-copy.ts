@@ -10,11 +10,11 @@ const RULES: string = join(import.meta.dirname, '../../../ledger/system/kv');
  */
 export function copyKv(folder: string, name: string): void {
   mkdirSync(folder, { recursive: true });
-  copyFileSync(join(RULES, '../../../ledger/rules-version.ts'), join(folder, 'rules-version.ts'));
+  copyFileSync(join(RULES, '../../rules-version.ts'), join(folder, 'rules-version.ts'));
   for (const file of readdirSync(RULES)) {
     const source = readFileSync(join(RULES, file), 'utf8')
-      .replaceAll("'../../../ledger/module/contract.ts'", "'quorate/module'")
-      .replaceAll('../../../ledger/rules-version.ts', './rules-version.ts')
+      .replaceAll("'../../module/contract.ts'", "'quorate/module'")
+      .replaceAll('../../rules-version.ts', './rules-version.ts')
       .replace(/(?<=['`])kv(?=['./])/g, name);
     writeFileSync(join(folder, file), file === 'key-value.ts' ? source : source.replaceAll(', rulesVersion', ''));
   }

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { verifyTransactionProof } from '../../../client/proofs/proof.ts';
+import { verifyTransactionProof } from '../../../app/client.ts';
 import { parseGenesis } from '../../../ledger/genesis/file.ts';
 import { unsignedCertificate } from '../../../ledger/proof/succession.ts';
 import { trustedGenesis } from '../../../ledger/proof/trusted-genesis.ts';

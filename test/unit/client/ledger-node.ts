@@ -19,6 +19,7 @@ import { stateMethods } from '../../../node/rpc/methods/state.ts';
 import { txMethods } from '../../../node/rpc/methods/tx.ts';
 import type { ChainReader, Prover, RecordedTransaction, StateReader, Submitter } from '../../../node/rpc/ports.ts';
 import { fault } from '../../../server/errors.ts';
+import { outcomeOf } from '../../support/modules.ts';
 import type { ProvingLedger, Recorded } from '../ledger/proving-ledger.ts';
 import { unlimited } from '../node/rpc/context.ts';
 
@@ -49,7 +50,13 @@ export function createLedgerNode(
     finalityDepth: 0,
     now: new Date(ledger.now + later()).toISOString(),
   });
-  const chain = { status, transaction: find, included: () => null, oldestHeight: 0 } as unknown as ChainReader;
+  const chain = {
+    outcomeOf,
+    status,
+    transaction: find,
+    included: () => null,
+    oldestHeight: 0,
+  } as unknown as ChainReader;
   const state: StateReader = {
     range: () => ({ oldest: 0, newest: 0 }),
     at: () => ledger,

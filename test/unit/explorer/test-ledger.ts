@@ -1,4 +1,4 @@
-import { MODULE_APIS } from '../../../app/api.ts';
+import { NODE_MODULES } from '../../../app/node.ts';
 import type { FoundEvent, KeyChange, MethodName, Methods } from '../../../client/api.ts';
 import type { RpcCall } from '../../../explorer/page-handler.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
@@ -85,7 +85,7 @@ export const failing =
 export function createTestLedger({ supply }: { readonly supply?: OrderedReader } = {}) {
   const known = memoryLedger();
   const ledger = supply ? { ...known, state: { ...known.state, index: () => supply } } : known;
-  const list = methods(ledger, MODULE_APIS);
+  const list = methods(ledger, NODE_MODULES);
   const protocol = {
     methods: new Map(list.map(each => [each.name, each])),
     slices: callSlices(),

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../app/pages.ts';
 import type { MethodName } from '../../../client/api.ts';
 import type { Query, RpcCall } from '../../../explorer/page-handler.ts';
 import { faultPage, routes } from '../../../explorer/routes.ts';
@@ -12,7 +13,7 @@ const INCOMPLETE = 'This page is incomplete';
 
 /** The markup of a page, or else the code of its fault or the type of the response. */
 async function load(caller: RpcCall, path: string, query: Query = {}): Promise<string> {
-  const answer = await routes(() => ({ ready: true, reasons: [] }))[path]!(caller, query);
+  const answer = await routes(() => ({ ready: true, reasons: [] }), MODULE_PAGES)[path]!(caller, query);
   if (!answer.ok) return answer.error.code;
   return answer.value.type === 'page' ? answer.value.body.markup : answer.value.type;
 }

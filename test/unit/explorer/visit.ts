@@ -12,13 +12,13 @@ import { addressOf } from '../node/rpc/ledger.ts';
 
 const asOf = '2026-01-02T03:04:05.000Z';
 export const layout = { chainId: 'test', version: '1', searchText: '', asOf, address: '/tokens', isReady: true };
-export const pages = routes(() => ({ ready: true, reasons: [] }));
+export const pages = routes(() => ({ ready: true, reasons: [] }), MODULE_PAGES);
 
 export async function visit(call: RpcCall, route: string, query: Query): Promise<string> {
   const answer = await pages[route]!(call, query);
   if (!answer.ok) throw new Error(`${route}: ${answer.error.message}`);
   expect(answer.value.type).toBe('page');
-  return renderPage(answer.value as Extract<PageResponse, { type: 'page' }>, layout);
+  return renderPage(answer.value as Extract<PageResponse, { type: 'page' }>, layout, MODULE_PAGES);
 }
 
 export const textOf = ({ markup }: Html): string =>

@@ -330,10 +330,14 @@ describe('hostile texts on the ledger', () => {
   });
 
   test('are escaped in a fault', () => {
-    const text = renderPage(faultPage({ code: 'NOT_FOUND', message: HOSTILE, hint: HOSTILE }), {
-      ...layout,
-      searchText: HOSTILE,
-    });
+    const text = renderPage(
+      faultPage({ code: 'NOT_FOUND', message: HOSTILE, hint: HOSTILE }),
+      {
+        ...layout,
+        searchText: HOSTILE,
+      },
+      MODULE_PAGES,
+    );
     expect(text).not.toMatch(/<canary|"'>/);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { MODULE_CLIS } from '../../../app/cli.ts';
+import { CLI_MODULES } from '../../../app/cli.ts';
 import { MODULE_PAGES } from '../../../app/pages.ts';
-import { findOperation, MODULES } from '../../../app/rules.ts';
+import { MODULES } from '../../../app/rules.ts';
 import { refusalHint } from '../../../cli/ledger/refusal.ts';
 import type { Receipt, TransactionJson } from '../../../client/api.ts';
 import { once } from '../../../client/idempotency/idempotency.ts';
@@ -11,6 +11,7 @@ import { operationWords, transactionWords } from '../../../explorer/transaction-
 import { COMMON_REFUSALS } from '../../../ledger/module/module.ts';
 import { type Codec, decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import { presentValue } from '../../../node/rpc/presentation.ts';
+import { findOperation } from '../../support/modules.ts';
 import { addressOf, TIME } from '../node/rpc/ledger.ts';
 import { absent, WORDS } from './operation-words.ts';
 import { createTestLedger } from './test-ledger.ts';
@@ -109,7 +110,7 @@ test('has an explanation for every refusal', () => {
   expect(codes.length).toBeGreaterThan(50);
   expect(codes.filter(each => refusalText(each) === refusalText('NO_SUCH_CODE'))).toEqual([]);
   // The command line explains each of them itself instead of referring to a document.
-  expect(codes.filter(each => refusalHint(each, MODULE_CLIS).includes('docs/'))).toEqual([]);
+  expect(codes.filter(each => refusalHint(each, CLI_MODULES).includes('docs/'))).toEqual([]);
 });
 
 test('says that a vote has decided a distributed transaction, also against its voter', async () => {

@@ -1,6 +1,5 @@
 /** The limits on the weight of a transaction and of a block: docs/protocol/transactions.md, "Limits on effects". */
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { findOperation, operationKinds } from '../../../app/rules.ts';
 import { sourceOf } from '../../../ledger/build.ts';
 import { BlockExecution, executeBlock } from '../../../ledger/execute.ts';
 import { type Context, done, refuse, weigh } from '../../../ledger/module/operation.ts';
@@ -21,6 +20,7 @@ import type { Operation } from '../../../ledger/types/transaction.ts';
 import { REMOTE_PROOF_BYTES_MAX } from '../../../modules/deals/rules/remote-ledgers.ts';
 import { settle } from '../../../modules/deals/rules/settle.ts';
 import { trust } from '../../../modules/deals/rules/trust.ts';
+import { findOperation, operationKinds } from '../../support/modules.ts';
 import {
   alice,
   applyTransactions,

@@ -5,7 +5,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { findRefusal } from '../../../app/rules.ts';
 import { check } from '../../../ledger/system/kv/check.ts';
 import { ABSENT } from '../../../ledger/system/kv/key-value.ts';
 import { put } from '../../../ledger/system/kv/put.ts';
@@ -24,6 +23,7 @@ import { setAside } from '../../../modules/deals/rules/set-aside.ts';
 import { trust } from '../../../modules/deals/rules/trust.ts';
 import { capture } from '../../../modules/supply/rules/capture.ts';
 import { event, type Fields, GS1_CONTEXT } from '../../modules/supply/rules/harness.ts';
+import { findRefusal } from '../../support/modules.ts';
 import {
   alice,
   bob,

@@ -11,7 +11,7 @@ import {
   TERMINATION_SIGNALS,
 } from '../../../../cli/module.ts';
 import { createWarningLimit, pinWallet } from '../../../../cli/module-server.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import { createRpc } from '../../../../client/rpc/rpc.ts';
 import type { Signatory } from '../../../../client/wallet/signing-key.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';
 import { type AccessOptions, accessOf, accessText } from '../../cli/access.ts';
@@ -78,7 +78,7 @@ export async function runGateway(
     };
     const onRecovery = (): void => output.warn('the gateway is up to date again');
     const { pin } = await pinWallet(context, options);
-    const rpc = rpcClient({ urls, pin });
+    const rpc = createRpc({ urls, pin }, []);
     const wanted = accessOf(options);
     const namespace = await openNamespace({
       rpc,

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { MODULES } from '../../../../app/rules.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { type BlockEvents, cursorAfterEvent, eventsFrom } from '../../../../gateways/follower/events.ts';
@@ -22,7 +23,7 @@ afterAll(() => ledger?.stop());
 async function read(conditions = {}, from: BlockEvents['next'] = START, options = {}) {
   const signal = new AbortController().signal;
   const follower = await Follower.open({ rpc: ledger.rpc, follow: false, signal, ...options });
-  const blocks = await Array.fromAsync(eventsFrom(follower, from, unwrap(eventFilter(conditions))));
+  const blocks = await Array.fromAsync(eventsFrom(follower, from, unwrap(eventFilter(conditions, MODULES))));
   return { blocks, events: blocks.flatMap(({ events }) => events) };
 }
 
@@ -84,5 +85,5 @@ it.each([
   [{ modules: ['kv'], kinds: ['tokens.transferred'] }, 'name only kinds, or only modules'],
   [{ accounts: ['qr1mistyped'] }, 'copy the whole address, which begins with qr1 or 0x'],
 ])('refuses the filter %j', (conditions, hint) => {
-  expect(eventFilter(conditions)).toMatchObject({ error: { code: 'INVALID_PARAMS', hint } });
+  expect(eventFilter(conditions, MODULES)).toMatchObject({ error: { code: 'INVALID_PARAMS', hint } });
 });

@@ -1,11 +1,11 @@
 /** A network of one validator whose ledger has something for every table, and the oddest texts that it accepts. */
 import { join } from 'node:path';
 import { publicKeyOf } from '#crypto';
+import { rpcClient } from '../../../../app/client.ts';
 import { nodeHomes } from '../../../../cli/network/directory.ts';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
 import { stopNode } from '../../../../cli/network/process.ts';
 import { networkUp } from '../../../../cli/network/up.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
 import { operationOf as op } from '../../../../client/transactions/transaction.ts';
 import { ROLES } from '../../../../ledger/module/operation.ts';

@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import { withIdempotencyNames } from '../../../../client/idempotency/event-names.ts';
 import { sendOperations } from '../../../../client/idempotency/send.ts';
 import { blocksFrom } from '../../../../client/reading/block-stream.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { remove } from '../../../../ledger/system/kv/delete.ts';
 import { put } from '../../../../ledger/system/kv/put.ts';

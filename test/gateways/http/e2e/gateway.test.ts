@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../app/client.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { expectRefusal, runCommand, startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { eventually } from '../../../support/wait-until.ts';

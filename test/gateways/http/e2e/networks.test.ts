@@ -2,6 +2,7 @@ import { copyFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { MODULE_CLIENTS, rpcClient } from '../../../../app/client.ts';
 import { pinWallet } from '../../../../cli/gateway/network.ts';
 import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
 import { nodesAt } from '../../../../cli/ledger/nodes.ts';
@@ -10,7 +11,6 @@ import { plannedAddress } from '../../../../cli/network/plan.ts';
 import { stopNode } from '../../../../cli/network/process.ts';
 import { networkUp } from '../../../../cli/network/up.ts';
 import { NetworkPin } from '../../../../client/rpc/network-pin.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { Follower } from '../../../../gateways/follower/follower.ts';
 import { createLedger } from '../../../../gateways/http/ledger.ts';
 import { genesisId as idOf } from '../../../../ledger/genesis/genesis.ts';
@@ -101,7 +101,8 @@ it('remembers the network of a node that answers only later, and demands the gen
     genesisId === null ? { error: { code: -32601, message: 'not yet' } } : { result: { genesisId } },
   );
   onTestFinished(() => node.close());
-  const start = (wallet: string, genesis?: string) => pinWallet({ ...nodesAt([node.url]), home }, { wallet, genesis });
+  const start = (wallet: string, genesis?: string) =>
+    pinWallet({ ...nodesAt({ urls: [node.url], clients: MODULE_CLIENTS }), home }, { wallet, genesis });
   const [one, other] = [await start('late'), await start('late')];
   genesisId = first;
   unwrap(await one.rpc.call('chain_getStatus', {}));
@@ -110,7 +111,11 @@ it('remembers the network of a node that answers only later, and demands the gen
   await expect(start('late')).rejects.toMatchObject({ code: 'OTHER_NETWORK' });
 
   const queued = (genesis?: string) =>
-    pinWallet({ ...nodesAt([node.url]), home }, { wallet: 'queue', genesis }, { hasQueue: true });
+    pinWallet(
+      { ...nodesAt({ urls: [node.url], clients: MODULE_CLIENTS }), home },
+      { wallet: 'queue', genesis },
+      { hasQueue: true },
+    );
   await expect(queued()).rejects.toMatchObject({ code: 'GENESIS_NEEDED' });
   await queued(second);
   await queued();
@@ -135,7 +140,10 @@ it('sends no transaction to a node of another network', async () => {
 it('reads locally from a node that is behind what the gateway has seen', async () => {
   const node = await startStubServer(() => ({ result: {} }));
   onTestFinished(() => node.close());
-  const ledger = createLedger({ ...nodesAt([node.url]), rpc: rpcClient({ urls: [node.url], retryTimeoutMs: 0 }) });
+  const ledger = createLedger({
+    ...nodesAt({ urls: [node.url], clients: MODULE_CLIENTS }),
+    rpc: rpcClient({ urls: [node.url], retryTimeoutMs: 0 }),
+  });
   const read = (recency: object) => ledger.read('account_get', { address: 'qr1' }, recency);
   node.finalHeight = '9 9';
   unwrap(await read({}));

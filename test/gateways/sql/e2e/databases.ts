@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { TABLES } from '../../../../app/tables.ts';
+import { MODULE_TABLES } from '../../../../app/tables.ts';
 import type { Row, Table } from '../../../../client/module-tables.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { decodeEntry } from '../../../../client/reading/state-reader.ts';
@@ -49,7 +49,11 @@ export async function newPostgres(postgres: Postgres): Promise<TestDatabase> {
 }
 
 /** The rows in the order of their keys, with the same types for both databases. */
-export async function rowsOf(db: TestDatabase, name: string, tables: readonly Table[] = TABLES): Promise<Row[]> {
+export async function rowsOf(
+  db: TestDatabase,
+  name: string,
+  tables: readonly Table[] = MODULE_TABLES.tables,
+): Promise<Row[]> {
   const table = tables.find(each => each.name === name)!;
   const columns = db.to.startsWith('sqlite:') ? exactColumns(table) : '*';
   const rows = await db.query(`SELECT ${columns} FROM ${name} ORDER BY ${table.key.join(', ')}`);
@@ -61,7 +65,7 @@ export async function rowsOf(db: TestDatabase, name: string, tables: readonly Ta
 
 export async function contentOf(db: TestDatabase): Promise<Record<string, Row[]>> {
   const content: Record<string, Row[]> = {};
-  for (const { name } of TABLES) content[name] = await rowsOf(db, name);
+  for (const { name } of MODULE_TABLES.tables) content[name] = await rowsOf(db, name);
   return content;
 }
 

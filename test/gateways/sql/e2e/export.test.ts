@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TABLES } from '../../../../app/tables.ts';
+import { MODULE_TABLES } from '../../../../app/tables.ts';
 import { table } from '../../../../client/module-tables.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
@@ -53,7 +53,7 @@ const exportWith = ({ target }: TestDatabase, options: Partial<ExportOptions>) =
     rpc: ledger.rpc,
     genesis: ledger.genesis,
     target,
-    tables: TABLES,
+    tables: MODULE_TABLES.tables,
     follow: false,
     signal: new AbortController().signal,
     onProgress() {},
@@ -243,11 +243,11 @@ function testsOfBoth(newDatabase: () => TestDatabase | Promise<TestDatabase>): v
 
   it('fills new, changed and dropped tables, keeps views, and refuses to go back', async () => {
     const db = await exported();
-    await exportWith(db, { tables: [...TABLES, heights] });
+    await exportWith(db, { tables: [...MODULE_TABLES.tables, heights] });
     await db.query('CREATE VIEW own AS SELECT height FROM heights');
     await db.query('DROP TABLE balances');
     await pay();
-    const tables = [...TABLES, heightsWithIds];
+    const tables = [...MODULE_TABLES.tables, heightsWithIds];
     await exportWith(db, { tables });
     const blocks = await rowsOf(db, 'blocks');
     expect(await rowsOf(db, 'heights', tables)).toEqual(blocks.map(({ height, id }) => ({ height, id })));

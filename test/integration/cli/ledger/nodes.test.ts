@@ -1,4 +1,5 @@
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { MODULE_CLIENTS } from '../../../../app/client.ts';
 import { chainInfoFromNode } from '../../../../cli/ledger/chain-info.ts';
 import { nodesAt, selectSynced } from '../../../../cli/ledger/nodes.ts';
 import { runCli } from '../../../unit/cli/run.ts';
@@ -25,7 +26,7 @@ it('selects the nodes that are up to date, and reports how far behind the others
   const begun = await nodeWith({ height: 0 });
   const only = await nodeWith({ height: 0, validators: 1 }, 0);
   const selected = async (...urls: string[]) => {
-    const found = await selectSynced(nodesAt(urls)).catch(error => error);
+    const found = await selectSynced(nodesAt({ urls, clients: MODULE_CLIENTS })).catch(error => error);
     return found instanceof Error ? String(found) : found.urls;
   };
   expect(
@@ -43,7 +44,7 @@ it('selects the nodes that are up to date, and reports how far behind the others
 it('a transaction is valid from when it is signed, however long that takes, and no longer than nodes accept', async () => {
   const [MINUTE, DAY] = [60_000, 24 * 60 * 60_000];
   const status = { now: new Date(Date.now() - MINUTE).toISOString(), limits: { offlineWindowMs: DAY } };
-  const { rpc } = nodesAt([await nodeWith(status)]);
+  const { rpc } = nodesAt({ urls: [await nodeWith(status)], clients: MODULE_CLIENTS });
   vi.useFakeTimers({ toFake: ['Date', 'performance'] });
   onTestFinished(() => void vi.useRealTimers());
   const { validUntil } = await chainInfoFromNode(rpc);

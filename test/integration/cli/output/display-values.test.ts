@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { MODULE_CLIS } from '../../../../app/cli.ts';
+import { CLI_MODULES } from '../../../../app/cli.ts';
+import { rpcClient } from '../../../../app/client.ts';
 import { fieldsOf, toDisplayValue } from '../../../../cli/output/display-values.ts';
 import { unitsOfNode } from '../../../../cli/output/units.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { genesis as genesisCodec, genesisId } from '../../../../ledger/genesis/genesis.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
@@ -10,7 +10,7 @@ import { trust } from '../../../../modules/deals/rules/trust.ts';
 import { failure, startStubServer } from '../../../unit/client/stub-server.ts';
 import { readGenesis } from '../../../unit/ledger/fixtures.ts';
 
-const DISPLAY = { modules: MODULE_CLIS, unitOf: async () => null };
+const DISPLAY = { modules: CLI_MODULES, unitOf: async () => null };
 
 it('looks up the unit of a token again after a failure, but not after a success', async () => {
   const node = await startStubServer((_method, { token }, count) =>
@@ -56,7 +56,7 @@ it('shows whoever signs deals.trust the id of the genesis, which the other ledge
     ledger,
     genesis: { encoding: encode(genesisCodec, genesis), successions: [] },
   });
-  const shown = await toDisplayValue(fieldsOf(operation, MODULE_CLIS), DISPLAY);
+  const shown = await toDisplayValue(fieldsOf(operation, CLI_MODULES), DISPLAY);
   expect(shown).toMatchObject({
     kind: 'deals.trust',
     ledger,

@@ -1,9 +1,10 @@
 /** Tests statements from a node that makes blocks meanwhile, or that does not have the whole history. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { MODULE_CLIS } from '../../../../app/cli.ts';
+import { CLI_MODULES } from '../../../../app/cli.ts';
+import { rpcClient } from '../../../../app/client.ts';
 import { statementOf } from '../../../../cli/wallet/statement.ts';
 import type { HistoryItem } from '../../../../client/api.ts';
-import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { toBase64 } from '../../../../client/transactions/transaction-file.ts';
 import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { holdings } from '../../../../ledger/system/tokens/token.ts';
@@ -14,7 +15,7 @@ import { runCli } from '../../../unit/cli/run.ts';
 import { failure, type StubAnswer, type StubServer, startStubServer } from '../../../unit/client/stub-server.ts';
 import { addressOf } from '../../../unit/node/rpc/ledger.ts';
 
-const contextWith = (rpc: Rpc) => ({ rpc, modules: MODULE_CLIS, idempotency: kvCli.idempotency! });
+const contextWith = (rpc: Rpc) => ({ rpc, modules: CLI_MODULES, idempotency: kvCli.idempotency! });
 
 const [me, other] = [addressOf('alice'), addressOf('bob')];
 const at = (height: number) => new Date(Date.UTC(2026, 2, 1) + height * 1_000).toISOString();

@@ -1,7 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import { blocksFrom } from '../../../../client/reading/block-stream.ts';
-import { type CallOptions, type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { CallOptions, Rpc } from '../../../../client/rpc/rpc.ts';
 import { ok } from '../../../../ledger/types/errors.ts';
 import { failure, startStubServer } from '../../../unit/client/stub-server.ts';
 

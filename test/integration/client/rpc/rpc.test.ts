@@ -2,10 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { getEventListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import { roundRobinClients } from '../../../../cli/ledger/nodes.ts';
 import { readAccount } from '../../../../client/reading/account-stream.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
-import { BATCH_CALLS_MAX, type CallOptions, rpcClient } from '../../../../client/rpc/rpc.ts';
+import { BATCH_CALLS_MAX, type CallOptions } from '../../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
 import { settings } from '../../../../node/home/settings.ts';
@@ -423,7 +424,11 @@ describe('a stale node', () => {
     await read(startAt(9, genesisId));
     expect(await read(startAt(8, genesisId))).toMatchObject(notCurrent);
     expect(await read(startAt(8, genesisId), 'local')).toMatchObject({ ok: true });
-    const [spread] = roundRobinClients({ urls: [(await startAt(8, genesisId)).url], consistency: 'local' });
+    const [spread] = roundRobinClients({
+      clients: [],
+      urls: [(await startAt(8, genesisId)).url],
+      consistency: 'local',
+    });
     expect(await spread.call('token_get', token)).toMatchObject({ ok: true });
     expect(await read(startAt(8, otherId))).toMatchObject({ ok: true });
   });

@@ -1,7 +1,7 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import type { Topics } from '../../../../client/api.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { type SubscribeOptions, type SubscriptionItem, subscribe } from '../../../../client/rpc/subscribe.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { keysTopic } from '../../../../modules/kv/api/topic.ts';

@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { rpcClient } from '../../../../app/client.ts';
 import type { FinalReceipt } from '../../../../client/api.ts';
-import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
 import { submitUntilFinal, waitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { submitMany } from '../../../../client/transactions/submit-many.ts';

@@ -1,6 +1,7 @@
 import { existsSync, globSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { NODE_MODULES } from '../../../../app/node.ts';
 import { sourceOf } from '../../../../ledger/build.ts';
 import { identify } from '../../../../ledger/crypto/ids.ts';
 import { EMPTY_ROOT } from '../../../../ledger/crypto/merkle.ts';
@@ -34,7 +35,7 @@ async function createStore(blocks: number, perBlock: number, isForged: (index: n
     home,
     transfers: (count: number) => signTransfers(genesis.chainId, senders, count),
     ids: all.map(each => each.id),
-    findings: async () => (await verifyStore(home, () => {})).findings,
+    findings: async () => (await verifyStore(home, NODE_MODULES, () => {})).findings,
     async damage(change: (batch: LevelBatch, level: Level) => void) {
       const level = await openLevel(join(home, 'data', 'level'));
       await level.write(batch => change(batch, level));
@@ -81,7 +82,7 @@ test('names transactions with false signatures in certified blocks, in order amo
 test('reports the first hundred findings', async () => {
   const { ids, home } = await createStore(3, 400, () => true);
   const findings = ids.slice(0, 100).map(message => ({ message }));
-  expect(await verifyStore(home, () => {})).toMatchObject({ findings, complete: false });
+  expect(await verifyStore(home, NODE_MODULES, () => {})).toMatchObject({ findings, complete: false });
 });
 
 test('the command advises to replace damaged data, but not the evidence of a forgery', async () => {
@@ -98,7 +99,7 @@ test('keeps its findings when it comes to a value that cannot be read', async ()
   const { home, damage } = await createStore(3, 1, i => i === 0);
   await damage(deleteSecond(BUCKET.body));
   const findings = [{ code: 'SIGNATURE_INVALID' }, { code: 'UNREADABLE' }];
-  expect(await verifyStore(home, () => {})).toMatchObject({ findings, height: 1, complete: false });
+  expect(await verifyStore(home, NODE_MODULES, () => {})).toMatchObject({ findings, height: 1, complete: false });
 });
 
 test('checks block 0, and the state and the indexes even after a finding', async () => {
@@ -109,7 +110,7 @@ test('checks block 0, and the state and the indexes even after a finding', async
     batch.put(idKey(BUCKET.height, EMPTY_ROOT), Uint8Array.of(1));
   });
   const findings = [{ code: 'BLOCK_INVALID', height: 0 }, { code: 'STATE_DIFFERS' }, { code: 'INDEX_DIFFERS' }];
-  expect(await verifyStore(home, () => {})).toMatchObject({ findings, complete: true });
+  expect(await verifyStore(home, NODE_MODULES, () => {})).toMatchObject({ findings, complete: true });
 });
 
 test('tells false hashes of the history tree from true ones', async () => {
@@ -141,7 +142,12 @@ test('checks the block that the node has voted for last, which may be final alth
     return block;
   });
   const findings = [{ code: 'SIGNATURE_INVALID', height: 2 }];
-  expect(await verifyStore(home, () => {})).toMatchObject({ height: 2, finalHeight: 1, head: block.id, findings });
+  expect(await verifyStore(home, NODE_MODULES, () => {})).toMatchObject({
+    height: 2,
+    finalHeight: 1,
+    head: block.id,
+    findings,
+  });
 });
 
 test('needs no key and no signer, and changes nothing that tells whether the key has voted', async () => {

@@ -3,7 +3,7 @@ import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import Socket from 'ws';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../app/client.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { createEncryptionCheck } from '../../../../server/auth/encryption.ts';
 import { NO_GUARD } from '../../../../server/auth/guard.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { exportSPKI, SignJWT, UnsecuredJWT } from 'jose';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../app/client.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { parseConfig } from '../../../../node/home/config.ts';
 import { revokedDirectory, tokenId } from '../../../../server/auth/local-tokens.ts';

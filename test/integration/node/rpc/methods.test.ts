@@ -643,5 +643,5 @@ test('node_pollValidators names the validators that do not answer', async () => 
 
 // openrpc.test.ts calls the first, rpc.discover.
 test('every method of the node itself is called successfully by a test above', () => {
-  expect(rpc.untested(methods(rpc.ledger, []).slice(1))).toEqual([]);
+  expect(rpc.untested(methods(rpc.ledger, { apis: [], clients: [] }).slice(1))).toEqual([]);
 });

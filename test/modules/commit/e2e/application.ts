@@ -1,6 +1,7 @@
 /** An application that takes part in what its parent sends, and can halt at any step of that. */
 import pg from 'pg';
-import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../app/client.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import type { Wallet } from '../../../../client/wallet/wallet.ts';
 import {
   type Participant,

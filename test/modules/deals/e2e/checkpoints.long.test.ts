@@ -3,11 +3,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
+import { NODE_MODULES } from '../../../../app/node.ts';
 import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
 import { stopNode } from '../../../../cli/network/process.ts';
 import { networkUp } from '../../../../cli/network/up.ts';
 import { openWallet } from '../../../../cli/wallet/store.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { operationOf, signOperations } from '../../../../client/transactions/transaction.ts';
 import { publicKeyOf } from '../../../../ledger/crypto/native.ts';
@@ -65,7 +66,7 @@ async function lengthenProofs(network: UserNetwork): Promise<void> {
   vi.stubEnv('QUORATE_LOG_LEVEL', 'error');
   vi.stubEnv('QUORATE_VERIFICATION_WORKERS', '0');
   for (let bytes = 0; bytes <= 1.05 * REMOTE_PROOF_BYTES_MAX;) {
-    const node = await startNode({ home });
+    const node = await startNode({ modules: NODE_MODULES, home });
     try {
       const key = publicKeyOf(loadKey(keyFile));
       rmSync(keyFile);

@@ -1,8 +1,10 @@
 /** The work for a module does not grow with its versions. */
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { sha256Hex } from '#crypto';
+import { MODULES } from '../../../../app/rules.ts';
 import type { AskNode } from '../../../../client/module-tables.ts';
 import { fetchEventFilter } from '../../../../gateways/follower/filter.ts';
 import type { Ledger } from '../../../../gateways/http/ledger.ts';
@@ -55,7 +57,7 @@ it('asks for earlier versions only if a filter needs them, and for each bundle o
     return ok({ active, versions, scheduled: null, declarations: declaredBy(active.hash) });
   }) as AskNode;
   const send = () => installedEncoder({ ask } as Ledger, [])('shop.open', {}, '');
-  const filter = async (kind: string) => (await fetchEventFilter(ask, { kinds: [kind] })).ok;
+  const filter = async (kind: string) => (await fetchEventFilter(ask, { kinds: [kind] }, MODULES)).ok;
 
   await send();
   await send();

@@ -1,9 +1,11 @@
 /** Every way in which a node meets a block whose bundle it lacks. It stops, blames nobody, and continues later. */
+
 import { appendFileSync, cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, type TestContext, test } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { NODE_MODULES } from '../../../../app/node.ts';
 import { plannedAddress } from '../../../../cli/network/plan.ts';
 import { spawnNode } from '../../../../cli/network/process.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
@@ -73,7 +75,7 @@ async function expectUnharmed(network: TestNetwork, height: number): Promise<voi
 }
 
 const recordsOf = ({ home }: TestNode): Promise<number> =>
-  withStore(loadHome(home, {}), async store => store.recovered.records.size);
+  withStore(loadHome(home, {}), NODE_MODULES, async store => store.recovered.records.size);
 
 test.for(['pbft', 'raft'])('a follower, a leader, an observer and then all nodes under %s', async (engine, context) => {
   const { network, nodes, decide, add } = await setUp(context, { engine, observers: [4] });
@@ -244,6 +246,7 @@ test('a succession needs the running version, and the network continues with it'
   const sender = plannedAddress(account);
   const succeed = () =>
     makeSuccession({
+      modules: NODE_MODULES,
       home: node.home,
       keep: [node.name],
       lost: [lost.name],

@@ -3,9 +3,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { TABLE_SOURCE, TABLES } from '../../../../app/tables.ts';
+import { rpcClient } from '../../../../app/client.ts';
+import { MODULE_TABLES } from '../../../../app/tables.ts';
 import { readGenesis } from '../../../../cli/ledger/chain-info.ts';
-import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
 import { exportLedger } from '../../../../gateways/sql/exporter.ts';
 import { trustedGenesis } from '../../../../ledger/proof/trusted-genesis.ts';
@@ -95,8 +96,8 @@ function exportPruned({ target }: TestDatabase, oldest: number): Promise<unknown
     rpc: { ...rpc, call },
     genesis: readGenesis(network.genesis),
     target,
-    tables: TABLES,
-    source: TABLE_SOURCE,
+    tables: MODULE_TABLES.tables,
+    source: MODULE_TABLES.source,
     follow: false,
     signal: new AbortController().signal,
     onProgress() {},

@@ -18,6 +18,7 @@ import { accountMethods } from '../../../../node/rpc/methods/account.ts';
 import { presentTransaction } from '../../../../node/rpc/presentation.ts';
 import { inForceOn } from '../../../../node/state/in-force.ts';
 import type { StateVersions } from '../../../../node/state/state-versions.ts';
+import { outcomeOf } from '../../../support/modules.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { clerk, GENESIS_TIME, op, readGenesis, transaction } from '../../../unit/ledger/fixtures.ts';
@@ -70,6 +71,7 @@ async function ledger(blocks = BLOCKS) {
     at: async height => states[height]!.tree,
   };
   const reader = chainReader({
+    outcomeOf,
     scheduler: testScheduler(),
     chain,
     store,

@@ -2,12 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import { stopNode } from '../../../../cli/network/process.ts';
 import { networkUp } from '../../../../cli/network/up.ts';
 import { openWallet } from '../../../../cli/wallet/store.ts';
 import { onceKey, onceValue } from '../../../../client/idempotency/idempotency.ts';
 import { sendOperations } from '../../../../client/idempotency/send.ts';
-import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { remove } from '../../../../ledger/system/kv/delete.ts';
 import { ABSENT, TTL_MS_MAX } from '../../../../ledger/system/kv/key-value.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../app/client.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
 import { startTestNetwork, type TestNode, waitForSameHead } from '../../../e2e/network.ts';
 import { startProxiedNetwork } from '../../../e2e/partition-proxy.ts';

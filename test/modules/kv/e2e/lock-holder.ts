@@ -4,7 +4,7 @@
  * is about to pay.
  */
 import { once } from 'node:events';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../app/client.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../../ledger/types/address.ts';

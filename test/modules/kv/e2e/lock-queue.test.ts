@@ -1,7 +1,7 @@
 import { expect, it, type TestContext, vi } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import { sendOperations } from '../../../../client/idempotency/send.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { remove } from '../../../../ledger/system/kv/delete.ts';

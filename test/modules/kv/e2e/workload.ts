@@ -1,7 +1,8 @@
 /** Clients that use a few keys at random. Each call goes to a random node, which may be down or unreachable. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { rpcClient } from '../../../../app/client.ts';
 import { runningPid } from '../../../../cli/network/process.ts';
-import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { below, rng } from '../../../../consensus/rng.ts';
 import type { TestNetwork, TestNode } from '../../../e2e/network.ts';
 import { anyKey, anyOperations } from '../../../linearizability/kv-operations.ts';

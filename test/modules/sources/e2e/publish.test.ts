@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import { openWallet } from '../../../../cli/wallet/store.ts';
-import { rpcClient } from '../../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
 import { err, unwrap } from '../../../../ledger/types/errors.ts';
 import { type Compilation, compileFile, loadSolc, runSolc } from '../../../../modules/evm/cli/compile.ts';

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../../app/pages.ts';
 import type { RpcCall } from '../../../../explorer/page-handler.ts';
 import { routes } from '../../../../explorer/routes.ts';
 import { ok, unwrap } from '../../../../ledger/types/errors.ts';
@@ -6,7 +7,7 @@ import { createTestLedger, failing } from '../../../unit/explorer/test-ledger.ts
 import { LOT, SERIAL } from '../rules/ids.ts';
 
 const { call } = createTestLedger();
-const { '/item': item } = routes(() => ({ ready: true, reasons: [] }));
+const { '/item': item } = routes(() => ({ ready: true, reasons: [] }), MODULE_PAGES);
 
 const capture = (place: string) => {
   const event = { type: 'ObjectEvent', readPoint: { id: place }, bizTransactionList: [{ bizTransaction: 'P-700' }] };

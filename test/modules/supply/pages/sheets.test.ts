@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
+import { MODULE_PAGES } from '../../../../app/pages.ts';
 import type { Page } from '../../../../client/api.ts';
 import { everyPage, type Query, type RpcCall, type Sheet } from '../../../../explorer/page-handler.ts';
 import { routes } from '../../../../explorer/routes.ts';
@@ -18,7 +19,7 @@ import { captureAll, createSupplyLedger, event, hashOf } from '../rules/harness.
 import { ACME, amount, BETA, DOCK, from, LOT, PALLET, PREFIXES, SERIAL, to } from '../rules/ids.ts';
 
 const { call } = createTestLedger();
-const pages = routes(() => ({ ready: true, reasons: [] }));
+const pages = routes(() => ({ ready: true, reasons: [] }), MODULE_PAGES);
 
 const fileOf = async (sheet: Sheet) => new Uint8Array(await buffer(await workbook(sheet, unlimited)));
 

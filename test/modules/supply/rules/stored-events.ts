@@ -15,6 +15,7 @@ import { chainReader } from '../../../../node/rpc/adapters.ts';
 import type { ChainReader, OrderedReader } from '../../../../node/rpc/ports.ts';
 import { openStateIndex } from '../../../../node/state/ordered/state-index.ts';
 import type { Store } from '../../../../node/storage/store.ts';
+import { outcomeOf } from '../../../support/modules.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
 import {
   alice,
@@ -92,7 +93,7 @@ export async function storedEvents(directory: string, from?: StoredEvents): Prom
   };
   return {
     store,
-    reader: chainReader({ ...ports, scheduler: testScheduler() } as never),
+    reader: chainReader({ outcomeOf, ...ports, scheduler: testScheduler() } as never),
     supply: supply.reader,
     state: () => state,
     record,

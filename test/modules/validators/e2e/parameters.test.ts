@@ -2,9 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { rpcClient } from '../../../../app/client.ts';
 import { runningPid, stopNode } from '../../../../cli/network/process.ts';
 import { openWallet } from '../../../../cli/wallet/store.ts';
-import { type Rpc, rpcClient } from '../../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import {
   createTransactionBody,
   operationOf,

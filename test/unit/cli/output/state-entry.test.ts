@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { MODULE_CLIS } from '../../../../app/cli.ts';
+import { CLI_MODULES } from '../../../../app/cli.ts';
 import { stateEntry } from '../../../../cli/output/state-entry.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
@@ -14,7 +14,7 @@ it('shows a time that is later than any date as the latest one', () => {
     changed: 'ab'.repeat(32) as Hash,
     changedAt: Number.MAX_SAFE_INTEGER,
   });
-  expect(stateEntry('supply/item/urn:sensor:7', value, 0, MODULE_CLIS)).toMatchObject({
+  expect(stateEntry('supply/item/urn:sensor:7', value, 0, CLI_MODULES)).toMatchObject({
     changedAt: '9999-12-31T23:59:59.999Z',
   });
 });
@@ -22,7 +22,7 @@ it('shows a time that is later than any date as the latest one', () => {
 it('shows how a deal ended', () => {
   const [deal, transaction] = ['ab', 'cd'].map(each => each.repeat(32) as Hash) as [Hash, Hash];
   const value = encode(endedDeal, { outcome: 'made', transaction });
-  expect(stateEntry(`deals/ended/${deal}`, value, 0, MODULE_CLIS)).toMatchObject({
+  expect(stateEntry(`deals/ended/${deal}`, value, 0, CLI_MODULES)).toMatchObject({
     deal,
     outcome: 'made',
     transaction,
@@ -31,7 +31,7 @@ it('shows how a deal ended', () => {
 
 it('shows the bytes of a value in a form of later rules', () => {
   const value = Uint8Array.of(...encode(endedDeal, { outcome: 'made', transaction: 'cd'.repeat(32) as Hash }), 7);
-  expect(stateEntry(`deals/ended/${'ab'.repeat(32)}`, value, 0, MODULE_CLIS)).toEqual({
+  expect(stateEntry(`deals/ended/${'ab'.repeat(32)}`, value, 0, CLI_MODULES)).toEqual({
     key: `deals/ended/${'ab'.repeat(32)}`,
     present: true,
     deal: 'ab'.repeat(32),

@@ -1,5 +1,4 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { findOperation, operationKinds } from '../../../../app/rules.ts';
 import { checkAgainstState, createAdmissionContext } from '../../../../ledger/admission.ts';
 import type { BlockState } from '../../../../ledger/block-state.ts';
 import { createDedupWindow } from '../../../../ledger/dedup-window.ts';
@@ -14,6 +13,7 @@ import { rulesVersionOf } from '../../../../ledger/system/validators/rules.ts';
 import { vote } from '../../../../ledger/system/validators/vote.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../../ledger/types/codec.ts';
+import { findOperation, operationKinds } from '../../../support/modules.ts';
 import {
   alice,
   applyTransactions,

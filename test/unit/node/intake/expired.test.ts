@@ -16,6 +16,7 @@ import type { Admission } from '../../../../node/intake/outcomes.ts';
 import { blockTimeRange, type SubmitterPorts, submitter } from '../../../../node/rpc/adapters.ts';
 import { createVerifier } from '../../../../node/signatures/verifier.ts';
 import type { Store } from '../../../../node/storage/store.ts';
+import { outcomeOf } from '../../../support/modules.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
 import { alice, bob, createTestLedger, key, op, transaction } from '../../ledger/fixtures.ts';
 import { useFastClock } from '../fast-clock.ts';
@@ -33,6 +34,7 @@ function node(ports: Partial<IntakePorts> = {}, at?: Millis) {
   const now = () => at ?? validUntil + 1;
   const pool = createMempool(rules);
   const intake = new Intake({
+    outcomeOf,
     scheduler: testScheduler(),
     ...{
       rules,

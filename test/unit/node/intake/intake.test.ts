@@ -17,6 +17,7 @@ import { SHARED_BYTES_MAX } from '../../../../node/intake/submissions.ts';
 import { transactionBatch } from '../../../../node/intake/transaction-batches.ts';
 import { canTrustMembers } from '../../../../node/signatures/client-signatures.ts';
 import { createVerifier } from '../../../../node/signatures/verifier.ts';
+import { outcomeOf } from '../../../support/modules.ts';
 import { callSlices, testScheduler } from '../../../support/scheduler.ts';
 import {
   alice,
@@ -52,6 +53,7 @@ function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () =
   };
   const pacer = unpaced();
   const clients = new Intake({
+    outcomeOf,
     trustsMembers: canTrustMembers(engines.get(engine)!.spec.certificate),
     isLeader: () => false,
     repeated() {},

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { expect, onTestFinished } from 'vitest';
-import { MODULE_APIS } from '../../../../app/api.ts';
+import { NODE_MODULES } from '../../../../app/node.ts';
 import type { MethodName } from '../../../../client/api.ts';
 import { isResultOf } from '../../../../client/rpc/result-check.ts';
 import { startInstallations } from '../../../../modules/installed/api/installations.ts';
@@ -35,7 +35,7 @@ export async function rpcServer(
   guard = NO_GUARD,
 ) {
   const ledger = memoryLedger();
-  const list = methods({ ...ledger, services: SERVICES }, MODULE_APIS);
+  const list = methods({ ...ledger, services: SERVICES }, NODE_MODULES);
   const byName = new Map(list.map(each => [each.name, each]));
   const failures: unknown[] = [];
   const called: [string, string | null][] = [];
@@ -58,7 +58,7 @@ export async function rpcServer(
       connectionsMax: 100,
       ...options,
     },
-    { ...ledger, methods: list, modules: MODULE_APIS, reporter, guard },
+    { ...ledger, methods: list, modules: NODE_MODULES, reporter, guard },
   );
   atEnd(async () => {
     await server.close();
@@ -84,7 +84,10 @@ export async function rpcServer(
     expect(error, method).toBeUndefined();
     const schema = byName.get(method)!.result;
     expect(v.parse(schema, result), `the result of ${method} has no fields beyond its schema`).toEqual(result);
-    expect(isResultOf(method as MethodName, result), `the client library accepts the result of ${method}`).toBe(true);
+    expect(
+      isResultOf(method as MethodName, result, NODE_MODULES.clients),
+      `the client library accepts the result of ${method}`,
+    ).toBe(true);
     return result;
   }
 

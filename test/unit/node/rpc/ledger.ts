@@ -55,6 +55,7 @@ import { fault } from '../../../../server/errors.ts';
 import { commission, decommission, pack, ship, transform } from '../../../modules/supply/rules/event-builders.ts';
 import { captureAll, createSupplyLedger as supplyLedger } from '../../../modules/supply/rules/harness.ts';
 import { BETA, CRATE, PALLET, PREFIXES, SERIAL, to } from '../../../modules/supply/rules/ids.ts';
+import { outcomeOf } from '../../../support/modules.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
 
 export const CHAIN = 'rpc-test' as ChainId;
@@ -268,6 +269,7 @@ export function memoryLedger() {
         };
 
   const chain: ChainReader = {
+    outcomeOf,
     get finalHeight() {
       return blocks.length - 1;
     },

@@ -53,6 +53,7 @@ import {
   VERIFY_BACKLOG,
   VERIFY_SLICE,
 } from '../../../../node/signatures/verifier.ts';
+import { outcomeOf } from '../../../support/modules.ts';
 import { testScheduler } from '../../../support/scheduler.ts';
 import { signedWithTorsion } from '../../../support/torsion.ts';
 import { waitUntil } from '../../../support/wait-until.ts';
@@ -130,6 +131,7 @@ function node(
   const broadcasts: Bytes[] = [];
   const repeated: TransactionId[] = [];
   const real = new Intake({
+    outcomeOf,
     rules,
     pool,
     verifier,

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { rpcClient } from '../../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../../app/client.ts';
 import { unwrap } from '../../../../../ledger/types/errors.ts';
 import { killNode, pauseNode } from '../../../../e2e/nemesis.ts';
 import type { TestNode } from '../../../../e2e/network.ts';

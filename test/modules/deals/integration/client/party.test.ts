@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { publicKeyOf } from '#crypto';
-import { rpcClient } from '../../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../../app/client.ts';
 import { accountAddress, publicKeyText } from '../../../../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../../../../ledger/crypto/port.ts';
 import { checkCanSign } from '../../../../../modules/deals/client/party.ts';

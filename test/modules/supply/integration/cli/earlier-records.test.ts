@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { rpcClient } from '../../../../../client/rpc/rpc.ts';
+import { rpcClient } from '../../../../../app/client.ts';
 import type { Address } from '../../../../../ledger/types/address.ts';
 import { fetchEarlierRecords } from '../../../../../modules/supply/capture/earlier-records.ts';
 import type { EpcisEvent } from '../../../../../modules/supply/rules/epcis/event.ts';

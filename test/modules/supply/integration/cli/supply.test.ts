@@ -6,13 +6,16 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
+import { CLI_MODULES } from '../../../../../app/cli.ts';
+import { rpcClient } from '../../../../../app/client.ts';
+import { NODE_MODULES } from '../../../../../app/node.ts';
 import { type ChainInfo, chainInfoFromNode } from '../../../../../cli/ledger/chain-info.ts';
 import { createNetwork } from '../../../../../cli/network/create.ts';
 import { stopNode } from '../../../../../cli/network/process.ts';
 import { networkUp } from '../../../../../cli/network/up.ts';
 import { fieldsOf } from '../../../../../cli/output/display-values.ts';
 import type { Recall, RecallStep, TraceStep } from '../../../../../client/api.ts';
-import { type Rpc, rpcClient } from '../../../../../client/rpc/rpc.ts';
+import type { Rpc } from '../../../../../client/rpc/rpc.ts';
 import { walletFromSecret } from '../../../../../client/wallet/wallet.ts';
 import { ROLES } from '../../../../../ledger/module/operation.ts';
 import { type Bytes, fromUtf8, toHex, utf8 } from '../../../../../ledger/types/bytes.ts';
@@ -863,7 +866,7 @@ describe('capture', () => {
 
   it('builds an index that `node verify` checks', LONG, async () => {
     expect(await stopNode(home)).toBe('stopped');
-    const findings = async () => (await verifyStore(home, () => {})).findings;
+    const findings = async () => (await verifyStore(home, NODE_MODULES, () => {})).findings;
     expect(await findings()).toEqual([]);
     const names = new Map([[eventIndex.bucket, 'the index of supply events']]);
     /** Changes each index, given its first entry. */
@@ -895,7 +898,7 @@ describe('stock from before the ledger', () => {
   it('accepts any notation of an id', () => {
     const items = ['urn:epc:id:sgtin:9521001.000201.1', '(01)09521001002011(21)1', ']C10109521001002011211', item];
     const text = `\nID;Amount;Unit\n${items.join('\r\n')}\n\n${lot};12.5;KGM\nurn:epc:class:lgtin:9521001.000101.OLD; 3\n`;
-    expect(fieldsOf(parseStock(text, 7), [])).toEqual({
+    expect(fieldsOf(parseStock(text, 7), CLI_MODULES)).toEqual({
       kind: 'supply.admit',
       heldSince: 7,
       ids: items.map(() => item),
@@ -915,7 +918,7 @@ describe('stock from before the ledger', () => {
     ['a title and spaces', `Stock 2025\n\nid amount unit\n${lot} 1250.5 KGM\n${item}`],
   ])('is read from a file with %s', (_what, text) => {
     const amounts = [{ lot, quantity: '1250.5', unit: 'KGM' }];
-    expect(fieldsOf(parseStock(text, 7), [])).toMatchObject({ ids: [item], amounts });
+    expect(fieldsOf(parseStock(text, 7), CLI_MODULES)).toMatchObject({ ids: [item], amounts });
   });
 
   it('keeps the lot from the label of an item, so that a recall of the lot finds it', () => {
@@ -924,7 +927,7 @@ describe('stock from before the ledger', () => {
       '01095210010020111728123110L/1\x1d21a1',
       'https://example.com/01/09521001002011/10/L%2F1/21/a1?17=281231',
     ];
-    expect(fieldsOf(parseStock(labels.join('\n'), 7), [])).toMatchObject({
+    expect(fieldsOf(parseStock(labels.join('\n'), 7), CLI_MODULES)).toMatchObject({
       ids: labels.map(() => 'https://id.gs1.org/01/09521001002011/10/L%2F1/21/a1'),
     });
   });
