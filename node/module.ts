@@ -29,7 +29,7 @@ export type {
   StateReader,
   StateVersion,
 } from './rpc/ports.ts';
-export type { Service, ServicePorts } from './rpc/services.ts';
+export type { OpenStore, Service, ServicePorts, ServiceStore } from './rpc/services.ts';
 
 // Methods: their parameters, results, pages and histories.
 
@@ -116,6 +116,7 @@ export {
   invalidValue,
   LEDGER_REFUSAL,
   moduleErrors,
+  type NumberedFault,
   notFinalYet,
   parameterError,
   refusalFault,
@@ -139,11 +140,8 @@ export type { ModuleWork } from '../server/scheduling/work.ts';
 export { MIB } from './limits.ts';
 export { resumeCall, runInTurn, runSteps, runWork } from './rpc/work.ts';
 
-// The database of a service, and caches.
+// Reading the state and the blocks.
 
-export type { NumberedFault } from '../server/errors.ts';
-export { isDamage, storeDamaged } from './home/disk-faults.ts';
 export { PageTooLarge } from './storage/level/checked-page.ts';
-export { hasDatabase, type Level, openLevel } from './storage/level/level.ts';
 export type { PastIndex } from './storage/past/past-state.ts';
 export { recentValues } from './storage/recent-blocks.ts';

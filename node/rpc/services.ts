@@ -1,16 +1,18 @@
-/** The services of modules: what runs beside the ledger, with a database of its own and requests to its peers. */
+/** The services of modules: what runs beside the ledger, with a store of its own and requests to its peers. */
 import { join } from 'node:path';
 import type { FinalBlock } from '../../ledger/chain.ts';
 import { type Bytes, concatBytes, equalBytes } from '../../ledger/types/bytes.ts';
 import { encode, text } from '../../ledger/types/codec.ts';
-import type { Result } from '../../ledger/types/errors.ts';
+import type { FaultError, Result } from '../../ledger/types/errors.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import { serviceDirectory } from '../home/directory.ts';
+import { storeDamaged } from '../home/disk-faults.ts';
 import type { Home } from '../home/home.ts';
 import type { ReceiptGuard } from '../intake/receipt-guard.ts';
 import type { Network } from '../network/network.ts';
 import type { RequestFailure } from '../network/requests.ts';
+import { hasDatabase, type Level, openLevel } from '../storage/level/level.ts';
 import type { ChainReader, Reporter, StateReader } from './ports.ts';
 
 export interface Service {
@@ -35,9 +37,30 @@ interface SharedPorts extends Pick<Reporter, 'recordError'> {
   removeCopies(): Promise<void>;
 }
 
+/** An open store: an ordered map of bytes. After a failed write, it takes no more until it is opened again. */
+export type OpenStore = Pick<
+  Level,
+  'get' | 'page' | 'write' | 'flush' | 'compact' | 'close' | 'isNew' | 'finishCreation' | 'hasFailed' | 'path'
+>;
+
+/** The store of one service. Backups include it. Snapshots and recovery leave it alone. */
+export interface ServiceStore {
+  /** Whether it was created completely, in this run or an earlier one. */
+  exists(): boolean;
+  /** Creates it if necessary. Rejects with STORE_DAMAGED, and calls `onDamage` with what it finds later. */
+  open(onDamage?: (fault: FaultError) => void): Promise<OpenStore>;
+  /** The error STORE_DAMAGED, for damage that only the service can recognise. */
+  damage(what: string): FaultError;
+}
+
+export const serviceStore = (directory: string): ServiceStore => ({
+  exists: () => hasDatabase(directory),
+  open: onDamage => openLevel(directory, onDamage),
+  damage: what => storeDamaged(directory, what),
+});
+
 export interface ServicePorts extends SharedPorts {
-  /** For a LevelDB database, which backups include. Snapshots and recovery leave it alone. */
-  readonly directory: string;
+  readonly store: ServiceStore;
   peers(): readonly PublicKey[];
   request(
     node: PublicKey,
@@ -65,7 +88,7 @@ export function startService(
 ): Service {
   return start({
     ...shared,
-    directory: join(dataDirectory, serviceDirectory(name)),
+    store: serviceStore(join(dataDirectory, serviceDirectory(name))),
     peers: () => network.peers().map(({ key }) => key),
     request: requestOf(name, network),
   });

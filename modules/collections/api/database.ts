@@ -5,7 +5,7 @@ import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
 import { type Bytes, fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { type Level, openLevel, storeDamaged } from '../../../node/module.ts';
+import type { OpenStore, ServiceStore } from '../../../node/module.ts';
 import type { Entries } from '../replication/replica.ts';
 import { setHistory } from '../replication/store.ts';
 import { history, versions } from '../replication/tables.ts';
@@ -33,7 +33,7 @@ interface Waiting extends PromiseWithResolvers<unknown> {
 
 type OnDamage = (fault: FaultError) => void;
 
-async function writeDraft(level: Level, draft: Overlay): Promise<void> {
+async function writeDraft(level: OpenStore, draft: Overlay): Promise<void> {
   const writes = [...draft.writes()];
   if (writes.length === 0) return;
   await level.write(batch => {
@@ -41,10 +41,10 @@ async function writeDraft(level: Level, draft: Overlay): Promise<void> {
   }, true);
 }
 
-const draftOn = (level: Level): Overlay => new Overlay({ get: key => level.get(utf8(key)) });
+const draftOn = (level: OpenStore): Overlay => new Overlay({ get: key => level.get(utf8(key)) });
 
 /** Format 1 lacks the table `marked`. After a crash, this begins again. */
-async function addMarks(level: Level): Promise<void> {
+async function addMarks(level: OpenStore): Promise<void> {
   for (let after: Bytes | null = null; ;) {
     const page = await level.page(utf8('v'), after, MIGRATION_PAGE);
     if (page.length === 0) return;
@@ -58,17 +58,17 @@ async function addMarks(level: Level): Promise<void> {
   }
 }
 
-async function openStore(directory: string, damaged?: OnDamage): Promise<Level> {
-  const level = await openLevel(directory, damaged);
+async function openStore(store: ServiceStore, damaged?: OnDamage): Promise<OpenStore> {
+  const level = await store.open(damaged);
   try {
     const isFirstFormat = level.get(FORMAT_KEY)?.[0] === 1;
     if (isFirstFormat) await addMarks(level);
     if (isFirstFormat || level.isNew) await level.write(batch => batch.put(FORMAT_KEY, Uint8Array.of(FORMAT)), true);
     if (level.isNew) await level.finishCreation();
     const format = level.get(FORMAT_KEY);
-    if (format === null) throw storeDamaged(directory, 'its entry "format" is missing');
+    if (format === null) throw store.damage('its entry "format" is missing');
     if (format[0] === FORMAT) return level;
-    throw new FaultError({ code: 'FORMAT_TOO_NEW', message: `a later release wrote ${directory}`, hint: 'upgrade' });
+    throw new FaultError({ code: 'FORMAT_TOO_NEW', message: `a later release wrote ${level.path}`, hint: 'upgrade' });
   } catch (error) {
     await level.close();
     throw error;
@@ -76,8 +76,8 @@ async function openStore(directory: string, damaged?: OnDamage): Promise<Level> 
 }
 
 /** `damaged` is called with damage that is found in the background. */
-export async function openDatabase(directory: string, damaged?: OnDamage): Promise<Database> {
-  let level = await openStore(directory, damaged);
+export async function openDatabase(store: ServiceStore, damaged?: OnDamage): Promise<Database> {
+  let level = await openStore(store, damaged);
   let isOpen = true;
   let reopening: Promise<void> | null = null;
 
@@ -85,7 +85,7 @@ export async function openDatabase(directory: string, damaged?: OnDamage): Promi
     const wasOpen = isOpen;
     isOpen = false;
     if (wasOpen) await level.close();
-    level = await openStore(directory, damaged);
+    level = await openStore(store, damaged);
     isOpen = true;
   }
 

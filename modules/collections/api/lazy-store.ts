@@ -1,4 +1,5 @@
-import { hasDatabase, isDamage, type ServicePorts } from '../../../node/module.ts';
+import { FaultError } from '../../../ledger/types/errors.ts';
+import type { ServicePorts } from '../../../node/module.ts';
 import { type Database, openDatabase } from './database.ts';
 import { openReaders, type Readers } from './readers.ts';
 
@@ -20,14 +21,15 @@ export class LazyStore {
   }
 
   exists(): boolean {
-    return this.#opening !== null || hasDatabase(this.#ports.directory);
+    return this.#opening !== null || this.#ports.store.exists();
   }
 
   /** The next call tries again if, for example, the disk was full. */
   async open(): Promise<void> {
     if (!this.#signal.aborted)
-      this.#opening ??= openDatabase(this.#ports.directory, this.#report).catch(error => {
-        if (!isDamage(error)) this.#opening = null;
+      this.#opening ??= openDatabase(this.#ports.store, this.#report).catch(error => {
+        const isDamage = error instanceof FaultError && error.code === 'STORE_DAMAGED';
+        if (!isDamage) this.#opening = null;
         throw error;
       });
     this.database = (await this.#opening)!;

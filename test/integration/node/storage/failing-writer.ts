@@ -1,8 +1,9 @@
 /** A program that writes to a store of collections while files cannot grow for a moment, and prints each outcome. */
 import { execFileSync } from 'node:child_process';
 import { openDatabase } from '../../../../modules/collections/api/database.ts';
+import { serviceStore } from '../../../../node/rpc/services.ts';
 
-const database = await openDatabase(process.argv[2]!);
+const database = await openDatabase(serviceStore(process.argv[2]!));
 
 function limitFiles(bytes: number | 'unlimited'): void {
   execFileSync('prlimit', [`--pid=${process.pid}`, `--fsize=${bytes}:`]);
