@@ -1404,8 +1404,6 @@ export interface NodeInfo {
    * until the node has heard from a quorum.
    */
   readonly clockAheadMs: number | null;
-  /** True only on benchmark networks: the node accepts transactions without checking signatures. */
-  readonly uncheckedSignatures: boolean;
   readonly consensus: {
     readonly height: number;
     readonly view: number;

@@ -62,7 +62,6 @@ export function createApiPorts(context: Context, ledger: Ledger, consensus: Cons
     agreement,
     clock,
     overdueMs,
-    uncheckedSignatures: home.config.bench.uncheckedSignatures,
     damageFound: requestFaults.damageFound,
     unwritable: context.writes.unwritable,
   });

@@ -197,18 +197,12 @@ function reportEquivocations(keep: (evidence: Evidence) => void, log: Log): (evi
 }
 
 /** Starts the verifier, with threads unless the settings ask for none. */
-async function startVerifier({ home, log, onStop, fatal }: Context) {
-  const { uncheckedSignatures } = home.config.bench;
-  if (uncheckedSignatures)
-    log.warn(
-      { chainId: home.genesis.chainId },
-      'CLIENT SIGNATURES ARE NOT CHECKED: anyone can act for anyone on this chain, which is for measurements alone',
-    );
+async function startVerifier({ home, onStop, fatal }: Context) {
   const { workers } = home.config.verification;
   const count = workers === 'auto' ? verificationWorkers(availableParallelism()) : workers;
-  const verificationPool = count === 0 || uncheckedSignatures ? null : await startVerificationPool(count, fatal);
+  const verificationPool = count === 0 ? null : await startVerificationPool(count, fatal);
   if (verificationPool) onStop(() => verificationPool.stop());
-  const verifier = createVerifier({ uncheckedTransactions: uncheckedSignatures, pool: verificationPool });
+  const verifier = createVerifier({ pool: verificationPool });
   onStop(() => verifier.stop());
   return { verifier, verificationPool };
 }

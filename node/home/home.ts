@@ -16,7 +16,6 @@ import { type Config, type Environment, loadConfig } from './config.ts';
 import { votedFileIn } from './key-use.ts';
 import { validatorKeyPath } from './keys.ts';
 import { parseSignerAddress, type SignerAddress } from './settings.ts';
-import { uncheckedFault } from './unchecked-signatures.ts';
 
 export interface Home {
   readonly path: string;
@@ -51,8 +50,6 @@ export function loadHomeFiles(home: string, environment: Environment): HomeFiles
 export function loadHome(home: string, environment: Environment): Home {
   const files = loadHomeFiles(home, environment);
   const { path, config, genesis } = files;
-  const unchecked = uncheckedFault(config, genesis.chainId);
-  if (unchecked) throw new FaultError(unchecked);
   const retention = retentionFault(config.storage.retention, genesis.consensus.engine);
   if (retention) throw new FaultError(retention);
   if (config.validator.standby && config.validator.signer === null) throw standbyWithoutSigner();

@@ -394,16 +394,6 @@ export const settings = {
     ),
   },
   ...moduleSections(),
-  bench: {
-    uncheckedSignatures: flag(
-      false,
-      'for measurements: accepts clients’ signatures without checking them, so anyone who reaches the node can ' +
-        'spend the tokens of others. The node does not start unless the chain id begins with bench- ' +
-        '(UNCHECKED_ON_REAL_CHAIN), and it listens at and dials only loopback addresses, not even the name localhost ' +
-        '(UNCHECKED_BEYOND_LOOPBACK). The log and node_getInfo report the setting. Votes are still verified, and ' +
-        'quorate node verify finds the transactions that nobody signed',
-    ),
-  },
 };
 
 type Settings = typeof settings;

@@ -290,7 +290,6 @@ export interface NodeParts {
     'status' | 'network' | 'membership' | 'standby' | 'heightOf' | 'forkReason' | 'signerFault' | 'pauses'
   >;
   readonly evidence: readonly Evidence[];
-  readonly uncheckedSignatures: boolean;
   readonly clock: Pick<NetworkClock, 'now' | 'aheadMs'>;
   /** How long a block has been overdue. */
   overdueMs(): Millis;
@@ -300,7 +299,7 @@ export interface NodeParts {
 }
 
 export function nodeReader(parts: NodeParts): NodeReader {
-  const { nodeKey, validator, chain, inForce, agreement, evidence, uncheckedSignatures, clock, overdueMs } = parts;
+  const { nodeKey, validator, chain, inForce, agreement, evidence, clock, overdueMs } = parts;
   const startedAt = clock.now();
   return {
     standby: agreement.standby,
@@ -309,7 +308,6 @@ export function nodeReader(parts: NodeParts): NodeReader {
       validatorKey: validator?.self ?? null,
       startedAt,
       clockAheadMs: clock.aheadMs(),
-      uncheckedSignatures,
       consensus: agreement.status(),
     }),
     peers: () =>

@@ -233,8 +233,6 @@ export interface NodeInfo {
    * quorum.
    */
   readonly clockAheadMs: Millis | null;
-  /** Whether signatures of clients are accepted without verification, which is only for benchmarks. */
-  readonly uncheckedSignatures: boolean;
   readonly consensus: Status;
 }
 

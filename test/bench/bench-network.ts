@@ -1,7 +1,7 @@
 /**
  * Starts a network for benchmarks: real node processes from `network create` with default settings, and funded senders.
  */
-import { appendFileSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rpcClient } from '../../app/client.ts';
 import { nodeHomes } from '../../cli/network/directory.ts';
@@ -21,7 +21,6 @@ import { createBenchDirectory } from './cleanup.ts';
 const SENDER_BASE_UNITS = 1_000_000_000n;
 const LEADER_TIMEOUT_MS = 20_000;
 const POLL_MS = 100;
-const UNCHECKED = '\n[bench]\nuncheckedSignatures = true\n';
 
 export interface BenchNode {
   readonly name: string;
@@ -51,8 +50,6 @@ export interface BenchNetworkOptions extends Line {
   readonly engine?: string;
   /** Default: the newest. */
   readonly rulesVersion?: number;
-  /** Nodes accept client signatures without verifying them, so that the other costs of a transaction are measured. */
-  readonly uncheckedSignatures?: boolean;
   /** An option of Node for the processes of the nodes. */
   readonly nodeOption?: string;
   /** Leaves it to the caller to start the nodes. */
@@ -67,7 +64,6 @@ export async function startBenchNetwork({
   moreAccounts = [],
   engine = 'pbft',
   rulesVersion,
-  uncheckedSignatures = false,
   nodeOption = '',
   isStopped = false,
   ...line
@@ -89,7 +85,6 @@ export async function startBenchNetwork({
     const { genesis, senders: funded } = await createFundedNetwork(directory, { ...plan, rulesVersion, moreAccounts });
     for (const reachable of observers) await addObserver(directory, reachable);
     homes = nodeHomes(directory).map(each => each.home);
-    if (uncheckedSignatures) for (const home of homes) appendFileSync(join(home, 'config.toml'), UNCHECKED);
     if (line.delayMs || line.megabits || observers.some(each => each < validators))
       proxy = await startPeerProxy(homes, slowLines(line));
     if (!isStopped) await withNodeOption(nodeOption, () => networkUp(directory));

@@ -9,6 +9,7 @@ import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { runningPid } from '../../cli/network/process.ts';
 import { table } from '../../cli/output/layout.ts';
+import { withNodeOption } from '../support/node-option.ts';
 import { type BenchNetwork, leaderOf, startBenchNetwork } from './bench-network.ts';
 import { killOnEarlyEnd } from './cleanup.ts';
 import { runClients } from './clients.ts';
@@ -79,7 +80,8 @@ async function measure(load: ComparedLoad, checkouts: readonly string[]): Promis
     const { RULES_VERSION_MAX: rulesVersion } = await import(join(checkout, 'ledger/rules-version.ts'));
     const network = await startBenchNetwork({ ...load.network, rulesVersion, isStopped: true });
     networks.push(started.use(network));
-    await runIn(checkout, 'cli/quorate.js', 'network', 'up', dirname(network.nodes[0]!.home));
+    const up = () => runIn(checkout, 'cli/quorate.js', 'network', 'up', dirname(network.nodes[0]!.home));
+    await withNodeOption(load.network.nodeOption ?? '', up);
   }
   await runRounds('Warming up', WARM_UP_ROUNDS, networks, load);
   const before = networks.map(timeOf);

@@ -10,6 +10,7 @@ import { accountOperation, manager, signAsManager } from './onboarding.ts';
 import { pack, type Sign } from './packed-transactions.ts';
 import { packTransfers } from './packed-transfers.ts';
 import { packPuts } from './puts.ts';
+import { UNCHECKED_OPTION } from './unchecked-signatures.ts';
 
 export interface ComparedLoad {
   readonly network: BenchNetworkOptions;
@@ -50,7 +51,7 @@ const packNewKeys: Sign = (chainId, senders, { count }) =>
 export const LOADS: ReadonlyMap<string, ComparedLoad> = new Map([
   ['tps', { network: NETWORK, count: 10_000, sign: packTransfers }],
   ['clients', { network: NETWORK, count: 4_000, sign: packTransfers, clients: 400 }],
-  ['kv', { network: { ...NETWORK, uncheckedSignatures: true }, count: 15_000, sign: packTransfers }],
+  ['kv', { network: { ...NETWORK, nodeOption: UNCHECKED_OPTION }, count: 15_000, sign: packTransfers }],
   ['raft3', { network: { ...NETWORK, validators: 3, engine: 'raft' }, count: 10_000, sign: packNewKeys }],
   ['events', { network: { ...NETWORK, senders: 100 }, count: 2_000, sign: packCaptures(1_024) }],
   ['skewed', { network: MANY_ACCOUNTS, count: 15_000, sign: packSkewed }],

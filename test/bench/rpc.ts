@@ -9,6 +9,7 @@ import { VALID_MS } from './load.ts';
 import { allMetrics } from './node-metrics.ts';
 import { type BenchProgress, type BenchResult, percentile, rounded } from './result.ts';
 import type { LoadKind, LoadReport, LoadTask } from './rpc-load-worker.ts';
+import { UNCHECKED_OPTION } from './unchecked-signatures.ts';
 import { encodeTemplates, transferTemplates } from './unsigned-transfers.ts';
 import { type LoadProcess, startBareServer, startLoad } from './workers.ts';
 
@@ -58,7 +59,7 @@ interface Rates {
  */
 export async function benchRpc(options: RpcOptions, progress: BenchProgress): Promise<BenchResult> {
   const { transactions, rounds, seconds } = options;
-  await using network = await startBenchNetwork({ validators: 1, senders: SENDERS, uncheckedSignatures: true });
+  await using network = await startBenchNetwork({ validators: 1, senders: SENDERS, nodeOption: UNCHECKED_OPTION });
   const { genesis, senders } = network;
   const node = network.nodes[0]!;
   const load = startLoad({

@@ -10,7 +10,9 @@ import { binaryClient } from '../bench/binary-client.ts';
 import { countTransactions, finalHeight } from '../bench/blocks.ts';
 import { runLoad, VALID_MS } from '../bench/load.ts';
 import { allMetrics } from '../bench/node-metrics.ts';
+import { UNCHECKED_OPTION } from '../bench/unchecked-signatures.ts';
 import { transferTemplates, UnsignedTransfers } from '../bench/unsigned-transfers.ts';
+import { withNodeOption } from '../support/node-option.ts';
 import { WAIT_TIMEOUT_MS } from '../support/timeouts.ts';
 
 /** Some thousands more than stay in memory. */
@@ -36,7 +38,7 @@ test.each([100, 20_000])(
     await using network = await startBenchNetwork({
       validators: 1,
       senders: accounts,
-      uncheckedSignatures: true,
+      nodeOption: UNCHECKED_OPTION,
     });
     const { genesis, nodes, senders } = network;
     const node = nodes[0]!;
@@ -60,13 +62,17 @@ test.each([100, 20_000])(
     await repeatOldest();
     await stopNode(node.home);
     const preload = `--import=data:text/javascript,${encodeURIComponent(FULL_SWAP)}`;
-    const failed = spawnSync(process.execPath, [preload, LAUNCHER, 'node', 'start', '--home', node.home], {
-      timeout: WAIT_TIMEOUT_MS,
-    });
+    const failed = spawnSync(
+      process.execPath,
+      [UNCHECKED_OPTION, preload, LAUNCHER, 'node', 'start', '--home', node.home],
+      {
+        timeout: WAIT_TIMEOUT_MS,
+      },
+    );
     expect([failed.status, lastFault(node.home)?.code]).toEqual([1, 'DISK_FULL']);
     expect(String(failed.stderr)).toContain('error: DISK_FULL');
     expect(String(failed.stdout)).not.toContain('the node is up');
-    await networkUp(dirname(node.home));
+    await withNodeOption(UNCHECKED_OPTION, () => networkUp(dirname(node.home)));
     await repeatOldest();
   },
 );

@@ -74,10 +74,6 @@ const infoObject = named(
         'the node has heard from a quorum.',
       nullable(v.pipe(v.number(), v.safeInteger())),
     ),
-    uncheckedSignatures: note(
-      'True only on benchmark networks: the node accepts transactions without checking signatures.',
-      v.boolean(),
-    ),
     consensus: consensusObject,
     notReady: note(
       'Only for a node that cannot do its part: why, with the codes of `/health/ready`.',

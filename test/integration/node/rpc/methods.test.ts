@@ -596,7 +596,6 @@ describe('node', () => {
       validatorKey: publicKeyText(validators[0]!.key),
       protocolVersion: 1,
       clockAheadMs: -7_200_000,
-      uncheckedSignatures: false,
     });
     expect(info.consensus.missing).toEqual([publicKeyText(validators[1]!.key)]);
     const peers = await rpc.call('node_getPeers', { limit: 2 });

@@ -433,7 +433,6 @@ export function memoryLedger() {
       validatorKey: key,
       startedAt: TIME,
       clockAheadMs: -7_200_000,
-      uncheckedSignatures: false,
       consensus: {
         height: blocks.length,
         view: 0,
