@@ -2,14 +2,14 @@
 
 import type { Nodes } from '../../cli/ledger/nodes.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
+import { collectionRoutes } from '../../modules/collections/http/module.ts';
+import { contractRoute } from '../../modules/evm/http/module.ts';
+import { queryRoute } from '../../modules/installed/http/queries.ts';
 import { declarationsOf } from '../../node/composition/declarations.ts';
 import type { NodeModules } from '../../node/rpc/module-api.ts';
-import { collectionRoutes } from './collections.ts';
-import { contractRoute } from './contracts.ts';
 import { eventRoute } from './events.ts';
 import { createLedger } from './ledger.ts';
 import { documentRoutes } from './openapi/routes.ts';
-import { queryRoute } from './queries.ts';
 import { readRoutes } from './reads.ts';
 import type { Metrics } from './server/metrics.ts';
 import type { Route } from './server/route.ts';

@@ -1,16 +1,16 @@
 /** The queries of installed modules. One route serves them all, and the document shows each with its types. */
 import * as v from 'valibot';
-import { declarationsAt } from '../../client/reading/declarations.ts';
-import { moduleNameOf, QUERY_NAME, QUERY_NAME_FORM } from '../../ledger/module/installed.ts';
-import { unwrap } from '../../ledger/types/errors.ts';
-import type { Shape } from '../../ledger/types/shape.ts';
-import type { DeclaredQuery } from '../../modules/installed/rules/declarations.ts';
-import { schemaOf } from '../../node/rpc/openrpc/payloads.ts';
-import { heightNumber, note, text } from '../../server/schemas.ts';
-import { type Ledger, recencyParams } from './ledger.ts';
-import { INSTALLED_PREFIX } from './openapi/schemas.ts';
-import { type Route, route } from './server/route.ts';
-import { valueOfJson } from './transactions/payload.ts';
+import { declarationsAt } from '../../../client/reading/declarations.ts';
+import { type Ledger, recencyParams } from '../../../gateways/http/ledger.ts';
+import { INSTALLED_PREFIX } from '../../../gateways/http/openapi/schemas.ts';
+import { type Route, route } from '../../../gateways/http/server/route.ts';
+import { valueOfJson } from '../../../gateways/http/transactions/payload.ts';
+import { moduleNameOf, QUERY_NAME, QUERY_NAME_FORM } from '../../../ledger/module/installed.ts';
+import { unwrap } from '../../../ledger/types/errors.ts';
+import type { Shape } from '../../../ledger/types/shape.ts';
+import { schemaOf } from '../../../node/rpc/openrpc/payloads.ts';
+import { heightNumber, note, text } from '../../../server/schemas.ts';
+import type { DeclaredQuery } from '../rules/declarations.ts';
 
 const PATH = '/v1/queries';
 

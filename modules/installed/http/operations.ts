@@ -1,6 +1,9 @@
 /** Operations of installed modules. Their types can change between the retries of a request. */
 import type { ModuleDeclarations } from '../../../client/api.ts';
 import { findModule, runningDeclarations } from '../../../client/reading/declarations.ts';
+import type { Ledger } from '../../../gateways/http/ledger.ts';
+import { invalidAt, type Problem, refusal } from '../../../gateways/http/server/problem.ts';
+import { encodeDeclared } from '../../../gateways/http/transactions/payload.ts';
 import { moduleNameOf } from '../../../ledger/module/installed.ts';
 import { type Bytes, compareText, utf8 } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
@@ -9,9 +12,6 @@ import type { Shape } from '../../../ledger/types/shape.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { fault } from '../../../server/errors.ts';
-import type { Ledger } from '../ledger.ts';
-import { invalidAt, type Problem, refusal } from '../server/problem.ts';
-import { encodeDeclared } from './payload.ts';
 
 /** Tells a payload from others without its type. Neither the order of fields counts, nor one that is null. */
 export function fingerprintOf(payload: unknown): Bytes {

@@ -1,14 +1,14 @@
 /** Calls contracts by the names of their functions. */
 import * as v from 'valibot';
-import type { Rpc } from '../../client/rpc/rpc.ts';
-import { AMOUNT_MAX } from '../../ledger/system/tokens/token.ts';
-import type { Address } from '../../ledger/types/address.ts';
-import { FaultError } from '../../ledger/types/errors.ts';
-import { functionCall, type Invocation, tryOut } from '../../modules/evm/cli/invocation.ts';
-import { amountText, named, note, showing, textLike } from '../../server/schemas.ts';
-import { type Ledger, recencyParams } from './ledger.ts';
-import { invalidAt } from './server/problem.ts';
-import { type Route, route } from './server/route.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { type Ledger, recencyParams } from '../../../gateways/http/ledger.ts';
+import { invalidAt } from '../../../gateways/http/server/problem.ts';
+import { type Route, route } from '../../../gateways/http/server/route.ts';
+import { AMOUNT_MAX } from '../../../ledger/system/tokens/token.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { FaultError } from '../../../ledger/types/errors.ts';
+import { amountText, named, note, showing, textLike } from '../../../server/schemas.ts';
+import { functionCall, type Invocation, tryOut } from '../cli/invocation.ts';
 
 export const contractCall = named(
   'CallByName',

@@ -1,17 +1,16 @@
 /** Reads and writes the values of private collections, as the account of the gateway. */
 import * as v from 'valibot';
-import { PRIVATE_DELETE, PRIVATE_PUT } from '../../cli/auth/kinds.ts';
-import type { Nodes } from '../../cli/ledger/nodes.ts';
-import { formatTimestamp } from '../../client/text/timestamp.ts';
-import type { Signatory } from '../../client/wallet/signing-key.ts';
-import { err, type Fault, ok, type Result, unwrap } from '../../ledger/types/errors.ts';
-import { BoundedMap } from '../../ledger/types/support/bounded-map.ts';
-import { type CollectionClient, collectionClient, type Written } from '../../modules/collections/client/collection.ts';
-import { asResult } from '../../modules/collections/client/listings.ts';
-import { isCollectionName, NAME_FORM } from '../../modules/collections/rules/collection.ts';
-import { isKey, KEY_FORM, VALUE_BYTES_MAX } from '../../modules/collections/rules/version.ts';
-import { fromBase64, toBase64 } from '../../node/json.ts';
-import { fault } from '../../server/errors.ts';
+import { PRIVATE_DELETE, PRIVATE_PUT } from '../../../cli/auth/kinds.ts';
+import type { Nodes } from '../../../cli/ledger/nodes.ts';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
+import type { Signatory } from '../../../client/wallet/signing-key.ts';
+import type { Ledger } from '../../../gateways/http/ledger.ts';
+import { invalidAt, Problem } from '../../../gateways/http/server/problem.ts';
+import { type Answer, type Call, type Route, route } from '../../../gateways/http/server/route.ts';
+import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
+import { fromBase64, toBase64 } from '../../../node/json.ts';
+import { fault } from '../../../server/errors.ts';
 import {
   addressText,
   base64Text,
@@ -23,10 +22,11 @@ import {
   showing,
   textLike,
   timeText,
-} from '../../server/schemas.ts';
-import type { Ledger } from './ledger.ts';
-import { invalidAt, Problem } from './server/problem.ts';
-import { type Answer, type Call, type Route, route } from './server/route.ts';
+} from '../../../server/schemas.ts';
+import { type CollectionClient, collectionClient, type Written } from '../client/collection.ts';
+import { asResult } from '../client/listings.ts';
+import { isCollectionName, NAME_FORM } from '../rules/collection.ts';
+import { isKey, KEY_FORM, VALUE_BYTES_MAX } from '../rules/version.ts';
 
 /** Callers choose the names, and each client has connections of its own. */
 const CLIENTS_MAX = 64;
