@@ -37,7 +37,7 @@ const MODULE_CLIS: readonly ModuleCli[] = [
   collectionsCli,
   coordinationCli,
   gatewayCli,
-  httpGatewayCli,
+  httpGatewayCli(() => import('./http.ts').then(({ MODULE_HTTP }) => MODULE_HTTP)),
   commitCli,
 ];
 

@@ -9,15 +9,21 @@ import { isKindScope, type Scope } from '../../server/auth/scopes.ts';
 import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { unlessDown } from '../ledger/nodes.ts';
+import type { ModuleCli } from '../module-cli.ts';
 
-/** Not an operation of the ledger: the gateway makes an `evm.call` or `evm.callWithValue` of it. */
-export const CALL_BY_NAME = 'evm.callByName';
-export const PRIVATE_PUT = 'collections.put';
-export const PRIVATE_DELETE = 'collections.delete';
+export interface GatewayCli extends ModuleCli {
+  /** The kinds that the gateway serves besides the operations of the rules. */
+  loadKinds(): Promise<readonly string[]>;
+}
+
+const isGateway = (cli: ModuleCli): cli is GatewayCli => 'loadKinds' in cli;
 
 const scopesFor = (kinds: readonly string[]): string[] => [
   ...new Set(kinds.flatMap(kind => [`submit:${kind}`, `submit:${moduleNameOf(kind)}.*`])),
 ];
+
+const unknownAmong = (scopes: readonly Scope[], known: readonly string[]): Scope[] =>
+  scopes.filter(scope => isKindScope(scope) && !known.includes(scope));
 
 /** Returns null if no node tells: tokens are also issued where none can be reached, and before a module runs. */
 async function installedKinds(call: AskNode, name: string): Promise<readonly string[] | null> {
@@ -28,19 +34,18 @@ async function installedKinds(call: AskNode, name: string): Promise<readonly str
 
 /** Throws USAGE for a scope that would allow nothing, and warns of one that cannot be checked. */
 export async function checkKindScopes(scopes: readonly Scope[], context: Context): Promise<void> {
-  const builtIn = scopesFor([
-    ...operationsByKind(context.modules.rules).keys(),
-    CALL_BY_NAME,
-    PRIVATE_PUT,
-    PRIVATE_DELETE,
-  ]);
-  for (const scope of scopes.filter(each => isKindScope(each) && !builtIn.includes(each))) {
+  const kinds = [...operationsByKind(context.modules.rules).keys()];
+  // The gateway takes long to load.
+  if (unknownAmong(scopes, scopesFor(kinds)).length === 0) return;
+  for (const gateway of context.modules.clis.filter(isGateway)) kinds.push(...(await gateway.loadKinds()));
+  const builtIn = scopesFor(kinds);
+  for (const scope of unknownAmong(scopes, builtIn)) {
     const unknown = `the scope ${scope} names no kind of operation`;
     const module = moduleNameOf(scope.slice('submit:'.length));
     if (!isOfInstalledModule(module))
       throw usageError(unknown, didYouMean(scope, builtIn, 'docs/reference/modules/ lists the operations'));
-    const kinds = await installedKinds(unlessDown(context.rpc).call, module);
-    if (kinds === null) {
+    const installed = await installedKinds(unlessDown(context.rpc).call, module);
+    if (installed === null) {
       const meant = closestWord(
         module,
         context.modules.rules.map(({ name }) => name),
@@ -48,7 +53,7 @@ export async function checkKindScopes(scopes: readonly Scope[], context: Context
       if (meant !== null)
         throw usageError(unknown, `did you mean ${meant}? If ${module} is installed, give --rpc a node that has it`);
       context.output.warn(`${scope} is not checked, as no node tells of a module ${module}: give one in --rpc`);
-    } else if (!scopesFor(kinds).includes(scope))
-      throw usageError(unknown, didYouMean(scope, scopesFor(kinds), `quorate module show ${module} lists them`));
+    } else if (!scopesFor(installed).includes(scope))
+      throw usageError(unknown, didYouMean(scope, scopesFor(installed), `quorate module show ${module} lists them`));
   }
 }

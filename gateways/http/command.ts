@@ -1,14 +1,17 @@
 /** `quorate gateway http`. */
 import type { Command } from 'commander';
+import type { GatewayCli } from '../../cli/auth/kinds.ts';
 import { contextOf } from '../../cli/context.ts';
 import { GENESIS_OPTION } from '../../cli/gateway/genesis-option.ts';
 import { integer } from '../../cli/input/parse.ts';
-import type { ModuleCli } from '../../cli/module-cli.ts';
 import { paragraph } from '../../cli/output/help.ts';
 import { PASSPHRASE_OPTION } from '../../cli/wallet/passphrase.ts';
+import type { ModuleHttp } from './module-http.ts';
 import type { RunOptions } from './run.ts';
 
-function register(gateway: Command): void {
+type LoadParts = () => Promise<readonly ModuleHttp[]>;
+
+function register(gateway: Command, loadParts: LoadParts): void {
   gateway
     .command('http')
     .description('serve transactions, reads and events as plain JSON, with an OpenAPI document, until Ctrl-C')
@@ -25,11 +28,15 @@ function register(gateway: Command): void {
     .addHelpText('after', '\nExample:\n  quorate gateway http --wallet shop --auth-home gateway')
     .action(async (options: RunOptions, command: Command) => {
       const { runGateway } = await import('./run.ts');
-      await runGateway(options, contextOf(command));
+      await runGateway(options, contextOf(command), await loadParts());
     });
 }
 
-export const httpGatewayCli: ModuleCli = {
+export const httpGatewayCli = (loadParts: LoadParts): GatewayCli => ({
   name: 'http',
-  commands: [{ word: 'gateway', after: 'gateway zookeeper', load: async () => register }],
-};
+  commands: [{ word: 'gateway', after: 'gateway zookeeper', load: async () => group => register(group, loadParts) }],
+  async loadKinds() {
+    const parts = await loadParts();
+    return parts.flatMap(({ translator, kinds = [] }) => [...(translator?.kinds ?? []), ...kinds]);
+  },
+});

@@ -2,7 +2,6 @@
 
 import * as v from 'valibot';
 import type { FullBlock } from '../../client/reading/block-stream.ts';
-import type { LedgerModule } from '../../ledger/module/module.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { fault } from '../../server/errors.ts';
 import {
@@ -23,6 +22,7 @@ import { type EventFilter, fetchEventFilter } from '../follower/filter.ts';
 import { type Cursor, checkContinues, cursorAfter, Follower } from '../follower/follower.ts';
 import { splitList } from '../follower/options.ts';
 import type { Ledger } from './ledger.ts';
+import type { Gateway, ModuleHttp } from './module-http.ts';
 import { EVENT_STREAM, positionMessage, problemMessage } from './server/event-stream.ts';
 import { invalidParameter, problemOf, refusal } from './server/problem.ts';
 import { type Route, route } from './server/route.ts';
@@ -129,7 +129,7 @@ async function* messages(
 const anyOf = (text: string, example: string) => v.optional(note(text, v.array(textLike(example))));
 const listed = (given: readonly string[] = []): string[] => given.flatMap(splitList);
 
-export function eventRoute(ledger: Ledger, rules: readonly LedgerModule[]): Route {
+function eventRoute({ ledger, rules }: Gateway): Route {
   const open = new Set<AbortSignal>();
   return route({
     id: 'streamEvents',
@@ -175,3 +175,8 @@ export function eventRoute(ledger: Ledger, rules: readonly LedgerModule[]): Rout
     },
   });
 }
+
+export const eventsHttp: ModuleHttp = {
+  routes: gateway => [eventRoute(gateway)],
+  tags: { events: 'What transactions have changed, as it becomes final.' },
+};

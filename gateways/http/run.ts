@@ -14,6 +14,7 @@ import type { PassphraseOptions } from '../../cli/wallet/passphrase.ts';
 import { openSignatory } from '../../cli/wallet/store.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { needsToken, unencryptedFault } from '../../server/auth/exposure.ts';
+import type { ModuleHttp } from './module-http.ts';
 import { gatewayRoutes } from './routes.ts';
 import { createMetrics } from './server/metrics.ts';
 import { startServer } from './server/server.ts';
@@ -40,7 +41,7 @@ function safeSettings({ authHome, host, port }: RunOptions): AuthSettings {
   throw new FaultError({ code: 'TLS_NEEDED', message, hint: unencrypted.hint });
 }
 
-export async function runGateway(options: RunOptions, context: Context): Promise<void> {
+export async function runGateway(options: RunOptions, context: Context, parts: readonly ModuleHttp[]): Promise<void> {
   const { output } = context;
   if (context.consistency === 'local')
     throw usageError(
@@ -61,6 +62,7 @@ export async function runGateway(options: RunOptions, context: Context): Promise
   const metrics = createMetrics();
   const routes = gatewayRoutes({
     modules: await context.modules.loadNode(),
+    parts,
     nodes,
     wallet,
     metrics,

@@ -51,10 +51,6 @@ const DESCRIPTION = [
 
 const TAGS: Readonly<Record<string, string>> = {
   transactions: 'Changes of the ledger, each of which takes effect at most once.',
-  contracts: 'Functions of contracts, by their names.',
-  queries: 'What installed modules answer from their state.',
-  events: 'What transactions have changed, as it becomes final.',
-  private: 'The values of private collections, which never reach the ledger.',
   ledger: 'Blocks, transactions, accounts and proofs.',
   gateway: 'This gateway itself.',
 };
@@ -122,7 +118,8 @@ function operationOf(route: Route, components: Components): OperationItem {
   };
 }
 
-export function openApiDocument(routes: readonly Route[]): OpenApiDocument {
+/** `tagTexts` describe the tags that the gateway itself does not have. */
+export function openApiDocument(routes: readonly Route[], tagTexts: typeof TAGS): OpenApiDocument {
   const components = createComponents();
   const paths: Record<string, Record<string, OperationItem>> = {};
   for (const route of routes)
@@ -138,7 +135,10 @@ export function openApiDocument(routes: readonly Route[]): OpenApiDocument {
     },
     servers: [{ url: '/' }],
     security: [{ token: [] }],
-    tags: tags.map(name => ({ name, description: TAGS[name] ?? `What the module ${name} has recorded.` })),
+    tags: tags.map(name => ({
+      name,
+      description: TAGS[name] ?? tagTexts[name] ?? `What the module ${name} has recorded.`,
+    })),
     paths,
     components: {
       schemas: components.schemas,

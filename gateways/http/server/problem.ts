@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import type { FinalReceipt } from '../../../client/api.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
+import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import { challengeOf } from '../../../server/auth/bearer.ts';
 import { httpStatus } from '../../../server/errors.ts';
 import { countNumber, finalReceiptObject, named, note, showing, textLike } from '../../../server/schemas.ts';
@@ -58,6 +59,9 @@ export const invalidAt = (pointer: string, what: string, hint: string = SCHEMA_H
 
 export const invalidParameter = (parameter: string, what: string, hint: string = SCHEMA_HINT): Problem =>
   new Problem(400, { code: 'INVALID_PARAMS', message: `${parameter} ${what}`, hint, data: { parameter } });
+
+export const unknownKind = (kind: string, pointer: string, kinds: readonly string[]): Problem =>
+  invalidAt(`${pointer}/kind`, 'is no kind of operation', didYouMean(kind.slice(0, 64), kinds, 'GET / lists them'));
 
 /** Those of the library, and those that mean something else to a caller who has not signed. */
 const STATUSES: Readonly<Record<string, number>> = {

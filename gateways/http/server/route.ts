@@ -1,7 +1,7 @@
 /** What a route declares. The server checks requests by it, and the OpenAPI document describes it. */
 
 import type * as v from 'valibot';
-import type { Declarations } from '../../../modules/installed/rules/declarations.ts';
+import type { ModuleDeclarations } from '../../../client/api.ts';
 import type { Scope } from '../../../server/auth/scopes.ts';
 
 export interface Call<P = Record<string, unknown>, B = unknown> {
@@ -55,8 +55,8 @@ export interface Route<P extends v.ObjectEntries = v.ObjectEntries, B = unknown>
   readonly body?: v.GenericSchema<B, unknown>;
   /** What the document shows in place of `body`, if the route checks the rest itself. */
   readonly wholeBody?: v.GenericSchema;
-  /** What the document shows in place of the route, given the installed modules. */
-  typedBy?(modules: readonly Declarations[]): readonly Route[];
+  /** What the document shows in place of the route, given what the network declares. */
+  typedBy?(declared: readonly ModuleDeclarations[]): readonly Route[];
   readonly bodyBytesMax?: number;
   /** By status. */
   readonly answers: Readonly<Record<number, Described>>;

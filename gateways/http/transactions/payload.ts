@@ -4,7 +4,6 @@ import {
   type Builder,
   fromJson,
   Mismatch,
-  mustBe,
   PLAIN,
   pointerTo,
   toBinaryJson,
@@ -13,26 +12,40 @@ import {
 import { InvariantError } from '../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Codec, decode, encode } from '../../../ledger/types/codec.ts';
-import type { JsonRecord } from '../../../ledger/types/json-value.ts';
 import { type Shape, shapeOf } from '../../../ledger/types/shape.ts';
-import { hasRightChecksum } from '../../../modules/evm/cli/abi.ts';
 import { invalidAt } from '../server/problem.ts';
 
-function checkedLeaf(shape: Shape, json: unknown): unknown {
-  const value = typedLeafOf(shape, json);
-  if (shape.type === 'fixed' && shape.isPrefixedHex && shape.length === 20 && !hasRightChecksum(json as string))
-    mustBe('an address with a right checksum', 'copy it again');
-  return value;
-}
+/** Checks a value without parts, which already fits its shape. It refuses with `mustBe`. */
+export type CheckLeaf = (shape: Shape, json: unknown) => void;
 
-const CHECKED: Builder = { ...PLAIN, leaf: checkedLeaf };
+/** Each method throws a problem with the place of what is wrong. `pointer` is that of `json` in the body. */
+export class Payloads {
+  readonly #builder: Builder;
 
-/** Throws a problem with the place of what is wrong. */
-export function valueOfJson(shape: Shape, json: unknown, pointer: string): unknown {
-  try {
-    return fromJson(shape, json, CHECKED);
-  } catch (error) {
-    throw error instanceof Mismatch ? invalidAt(pointer + error.pointer, error.problem, error.hint) : error;
+  constructor(checks: readonly CheckLeaf[]) {
+    function leaf(shape: Shape, json: unknown): unknown {
+      const value = typedLeafOf(shape, json);
+      for (const check of checks) check(shape, json);
+      return value;
+    }
+    this.#builder = { ...PLAIN, leaf };
+  }
+
+  parse(shape: Shape, json: unknown, pointer: string): unknown {
+    try {
+      return fromJson(shape, json, this.#builder);
+    } catch (error) {
+      throw error instanceof Mismatch ? invalidAt(pointer + error.pointer, error.problem, error.hint) : error;
+    }
+  }
+
+  encode(codec: Codec<unknown>, json: unknown, pointer: string): Bytes {
+    return encodeValue(codec, this.parse(shapeOf(codec), json, pointer), pointer);
+  }
+
+  /** By the type that an installed module declares. */
+  encodeDeclared(shape: Shape, json: unknown, pointer: string): Bytes {
+    return encodeValue(installedPayload, toBinaryJson(shape, this.parse(shape, json, pointer)), pointer);
   }
 }
 
@@ -56,17 +69,6 @@ function refusedPlace(codec: Codec<unknown>, value: unknown, root: string): stri
     // It fails as it did for the caller, who has the error. Only the place is new.
   }
   return place;
-}
-
-/** Throws a problem with the place of what is wrong. `pointer` is that of the payload in the body. */
-export function encodePayload(codec: Codec<unknown>, json: unknown, pointer: string): Bytes {
-  return encodeValue(codec, valueOfJson(shapeOf(codec), json, pointer), pointer);
-}
-
-/** Like {@link encodePayload}, by the type that an installed module declares. */
-export function encodeDeclared(shape: Shape, json: unknown, pointer: string): Bytes {
-  const normal = toBinaryJson(shape, valueOfJson(shape, json, pointer)) as JsonRecord;
-  return encodeValue(installedPayload, normal, pointer);
 }
 
 function encodeValue(codec: Codec<unknown>, value: unknown, pointer: string): Bytes {

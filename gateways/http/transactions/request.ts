@@ -1,32 +1,22 @@
 /** The body of a transaction: its schema, and the operations that it stands for. */
 
 import * as v from 'valibot';
-import { CALL_BY_NAME } from '../../../cli/auth/kinds.ts';
+import type { ModuleDeclarations } from '../../../client/api.ts';
 import { onceValue } from '../../../client/idempotency/idempotency.ts';
 import { payloadsOf } from '../../../client/transactions/transaction.ts';
-import { isOfInstalledModule } from '../../../ledger/module/installed.ts';
-import { type LedgerModule, operationsByKind } from '../../../ledger/module/module.ts';
+import { operationsByKind } from '../../../ledger/module/module.ts';
 import { remove } from '../../../ledger/system/kv/delete.ts';
 import { idempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
 import { put } from '../../../ledger/system/kv/put.ts';
-import type { Address } from '../../../ledger/types/address.ts';
-import { utf8 } from '../../../ledger/types/bytes.ts';
 import { OPERATIONS_MAX, type Operation, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
-import { linking } from '../../../modules/evm/cli/addresses.ts';
-import { callOperation } from '../../../modules/evm/cli/invocation.ts';
-import { type ContractCall, contractCall, invocationOf } from '../../../modules/evm/http/module.ts';
-import { fingerprintOf, installedEncoder, unknownKind } from '../../../modules/installed/http/operations.ts';
-import type { Declarations } from '../../../modules/installed/rules/declarations.ts';
-import { payloadSchema, schemaOf } from '../../../node/rpc/openrpc/payloads.ts';
+import { payloadSchema } from '../../../node/rpc/openrpc/payloads.ts';
 import { exampleOf } from '../../../node/rpc/openrpc/structure.ts';
 import { kindFault, type Scope } from '../../../server/auth/scopes.ts';
 import { fault } from '../../../server/errors.ts';
 import { addressText, named, note, showing } from '../../../server/schemas.ts';
-import type { Ledger } from '../ledger.ts';
-import { checked } from '../server/input.ts';
-import { Problem, refusal } from '../server/problem.ts';
+import type { DescribedKind, Gateway, Translate, Translator } from '../module-http.ts';
+import { Problem, refusal, unknownKind } from '../server/problem.ts';
 import type { Intent } from './outcomes.ts';
-import { encodeDeclared, encodePayload } from './payload.ts';
 
 /** The idempotency key takes one operation. */
 const listOf = <S extends v.GenericSchema>(operation: S) =>
@@ -40,7 +30,7 @@ const listOf = <S extends v.GenericSchema>(operation: S) =>
 export const requestBody = listOf(v.strictObject({ kind: v.string(), payload: v.unknown() }));
 
 /** Examples are made from shapes, which do not know the form of every text. One that would be refused is left out. */
-function variantOf(kind: string, payload: v.GenericSchema, check: (example: unknown) => unknown): v.GenericSchema {
+function variantOf({ kind, payload, check }: DescribedKind): v.GenericSchema {
   const variant = v.strictObject({ kind: v.literal(kind), payload });
   try {
     check(exampleOf(payload));
@@ -53,18 +43,20 @@ function variantOf(kind: string, payload: v.GenericSchema, check: (example: unkn
 
 /** {@link requestBody} with the type of each payload. */
 export function typedRequestBody(
-  modules: readonly LedgerModule[],
-  installed: readonly Declarations[] = [],
+  gateway: Gateway,
+  translators: readonly Translator[],
+  declared: readonly ModuleDeclarations[],
 ): v.GenericSchema {
-  const variants = modules
+  const ofRules = gateway.rules
     .flatMap(({ operations }) => operations)
-    .map(each => variantOf(each.kind, payloadSchema(each, true), example => encodePayload(each.schema, example, '')));
-  variants.push(variantOf(CALL_BY_NAME, contractCall, example => checked(contractCall, example)));
-  for (const { kind, text, payload, hasSigners } of installed.flatMap(({ operations }) => operations)) {
-    const signers = hasSigners ? ' It takes effect once enough members have sent the same.' : '';
-    const schema = note(`${text || `The payload of ${kind}.`}${signers}`, schemaOf(payload, true));
-    variants.push(variantOf(kind, schema, example => encodeDeclared(payload, example, '')));
-  }
+    .map(
+      (each): DescribedKind => ({
+        kind: each.kind,
+        payload: payloadSchema(each, true),
+        check: example => gateway.payloads.encode(each.schema, example, ''),
+      }),
+    );
+  const variants = [...ofRules, ...translators.flatMap(each => each.describe(gateway, declared))].map(variantOf);
   const operation = named(
     'Operation',
     'One change of the ledger. `kind` decides what `payload` has.',
@@ -79,49 +71,37 @@ export function typedRequestBody(
 }
 
 interface Step {
-  /** What is hashed. It does not depend on what is published or installed, which can change between retries. */
+  /** What is hashed. If there is a translator, its payload is only the fingerprint of `json`. */
   readonly operation: Operation;
-  readonly call?: ContractCall;
-  /** Of an installed module. It is checked only while the key has no outcome. */
-  readonly unchecked?: { readonly payload: unknown };
+  readonly translator?: Translator;
+  readonly json?: unknown;
 }
 
-function callStep(payload: unknown, pointer: string): Step {
-  const call = checked(contractCall, payload, pointer);
-  const text = JSON.stringify([call.contract, call.function, call.arguments ?? [], call.value ?? '0']);
-  return { operation: { kind: CALL_BY_NAME, payload: utf8(text) }, call };
-}
-
-/** Links come first, so that the caller's operations are the last ones of the transaction. */
-async function operationsOf(steps: readonly Step[], ledger: Ledger, kinds: readonly string[]): Promise<Operation[]> {
-  // The caller may just have published the contract, or created the token, through another gateway.
-  const rpc = steps.some(({ call }) => call) ? await ledger.catchUp({}) : ledger.rpc;
-  const accounts = new Set<Address>();
+/** Preparations come first, so that the caller's operations are the last ones of the transaction. */
+async function operationsOf(
+  steps: readonly Step[],
+  begin: (translator: Translator) => Translate,
+): Promise<Operation[]> {
+  const begun = new Map<Translator, Translate>();
+  const preparations: Operation[] = [];
   const operations: Operation[] = [];
-  const encodeInstalled = installedEncoder(ledger, kinds);
-  for (const [i, { operation, call, unchecked }] of steps.entries()) {
-    if (unchecked !== undefined) {
-      operations.push(await encodeInstalled(operation.kind, unchecked.payload, `/operations/${i}`));
-      continue;
-    }
-    const invocation = call && (await invocationOf(rpc, call, `/operations/${i}/payload`));
-    for (const account of invocation?.accounts ?? []) accounts.add(account);
-    operations.push(invocation ? callOperation(invocation) : operation);
+  for (const [i, { operation, translator, json }] of steps.entries()) {
+    const translate = translator && begun.getOrInsertComputed(translator, begin);
+    const translation = translate && (await translate(operation.kind, json, `/operations/${i}`));
+    preparations.push(...(translation?.preparations ?? []));
+    operations.push(translation?.operation ?? operation);
   }
-  if (accounts.size + operations.length < OPERATIONS_MAX) return [...linking([...accounts]), ...operations];
+  if (preparations.length + operations.length < OPERATIONS_MAX) return [...preparations, ...operations];
   throw refusal(fault('TOO_MANY_OPERATIONS', 'the calls name too many accounts, each of which takes an operation'));
 }
-
-/** Any other text cannot be hashed as a kind. */
-const KIND_FORM = /^(?=.{1,48}$)[a-z]+\.[a-z][a-zA-Z]*$/;
 
 export type ReadRequest = (body: v.InferInput<typeof requestBody>, scopes: readonly Scope[]) => Intent;
 
 /** The function that it returns throws a problem unless the body is valid, and the scopes allow all of it. */
-export function requestReader(modules: readonly LedgerModule[], ledger: Ledger, account: Address): ReadRequest {
-  const definitions = operationsByKind(modules);
-  const kinds = [...definitions.keys(), CALL_BY_NAME];
-  const reserved = idempotencyKey(account, '');
+export function requestReader(gateway: Gateway, translators: readonly Translator[]): ReadRequest {
+  const definitions = operationsByKind(gateway.rules);
+  const kinds = [...definitions.keys(), ...translators.flatMap(each => each.kinds)];
+  const reserved = idempotencyKey(gateway.wallet.address, '');
 
   function checkKeys(operation: Operation, pointer: string): void {
     const [changed] = [...payloadsOf(put, [operation]), ...payloadsOf(remove, [operation])];
@@ -132,13 +112,13 @@ export function requestReader(modules: readonly LedgerModule[], ledger: Ledger, 
 
   function stepOf(kind: string, payload: unknown, pointer: string, scopes: readonly Scope[]): Step {
     const definition = definitions.get(kind);
-    const isInstalled = KIND_FORM.test(kind) && isOfInstalledModule(kind);
-    if (definition === undefined && kind !== CALL_BY_NAME && !isInstalled) throw unknownKind(kind, pointer, kinds);
+    const translator = definition ? undefined : translators.find(each => each.takes(kind));
+    if (definition === undefined && translator === undefined) throw unknownKind(kind, pointer, kinds);
     const forbidden = kindFault(scopes, kind);
     if (forbidden !== null) throw new Problem(403, forbidden, { pointer: `${pointer}/kind` });
-    if (isInstalled) return { operation: { kind, payload: fingerprintOf(payload) }, unchecked: { payload } };
-    if (definition === undefined) return callStep(payload, `${pointer}/payload`);
-    const operation = { kind, payload: encodePayload(definition.schema, payload, `${pointer}/payload`) };
+    if (translator !== undefined)
+      return { operation: { kind, payload: translator.fingerprint(payload, pointer) }, translator, json: payload };
+    const operation = { kind, payload: gateway.payloads.encode(definition!.schema, payload, `${pointer}/payload`) };
     checkKeys(operation, `${pointer}/payload`);
     return { operation };
   }
@@ -151,7 +131,7 @@ export function requestReader(modules: readonly LedgerModule[], ledger: Ledger, 
     return {
       hash: onceValue(steps.map(({ operation }) => operation)),
       bytes,
-      operations: () => operationsOf(steps, ledger, kinds),
+      operations: () => operationsOf(steps, translator => translator.begin(gateway, kinds)),
     };
   };
 }

@@ -4,10 +4,7 @@ import * as v from 'valibot';
 import { readingLocally } from '../../../client/rpc/rpc.ts';
 import { withTimeout } from '../../../client/rpc/timer.ts';
 import { fetchRefusalText } from '../../../client/transactions/refusals.ts';
-import type { LedgerModule } from '../../../ledger/module/module.ts';
-import type { Address } from '../../../ledger/types/address.ts';
 import { equalBytes } from '../../../ledger/types/bytes.ts';
-import { askAll, callsIn } from '../../../modules/sources/client/questions.ts';
 import {
   finalReceiptObject,
   named,
@@ -18,18 +15,12 @@ import {
   transactionIdText,
 } from '../../../server/schemas.ts';
 import type { Ledger } from '../ledger.ts';
+import type { Gateway, ModuleHttp } from '../module-http.ts';
 import { idempotencyKeyText } from '../server/input.ts';
 import { Problem } from '../server/problem.ts';
 import { type Answer, type Route, route } from '../server/route.ts';
 import type { Outcome, Outcomes } from './outcomes.ts';
 import { requestBody, requestReader, typedRequestBody } from './request.ts';
-
-interface TransactionPorts {
-  readonly modules: readonly LedgerModule[];
-  readonly ledger: Ledger;
-  readonly outcomes: Outcomes;
-  readonly account: Address;
-}
 
 /** Less than the ten seconds after which some clients give up. */
 const WAIT_MS = 8_000;
@@ -69,17 +60,21 @@ function pending(key: string, transaction: string | undefined): Answer {
 }
 
 /** `count` is that of the operations in the caller's body, if it has sent one. */
-async function refusalOf({ rpc }: Ledger, { receipt, transaction }: Outcome, count?: number): Promise<Problem> {
+async function refusalOf(
+  { rpc }: Ledger,
+  parts: readonly ModuleHttp[],
+  { receipt, transaction }: Outcome,
+  count?: number,
+): Promise<Problem> {
   const hint = 'nothing has changed: correct the cause, and send it with a new key';
   if (receipt === null || transaction === undefined) {
     const message = 'the ledger has refused it, in a block that the nodes no longer have';
     return new Problem(422, { code: 'REFUSED_EARLIER', message, hint }, { final: true });
   }
   const { code, operation } = receipt;
-  const reverts = callsIn(transaction, receipt).flatMap(({ revert }) => revert ?? []);
-  const decoded = await askAll(items => rpc.call('sources_decode', { items, consistency: 'local' }), reverts);
-  const [error] = decoded.ok ? decoded.value.values() : [];
-  const about = receipt.reason ?? error?.text ?? receipt.concerns;
+  let about = receipt.reason;
+  for (const part of parts) about ??= await part.explainRefusal?.(rpc, transaction, receipt);
+  about ??= receipt.concerns;
   const kind = transaction.operations[operation]?.kind;
   const text = await fetchRefusalText(readingLocally(rpc).call, receipt, kind);
   const message = `the ledger refused ${kind}: ${text}${about && ` (${about})`}`;
@@ -106,12 +101,13 @@ function nameTaken(key: string, { receipt }: Outcome, mayRead: boolean): Problem
   return new Problem(409, fault, { final: true });
 }
 
-export function transactionRoutes({ modules, ledger, outcomes, account }: TransactionPorts): Route[] {
-  const readRequest = requestReader(modules, ledger, account);
+export function transactionRoutes(gateway: Gateway, parts: readonly ModuleHttp[], outcomes: Outcomes): Route[] {
+  const translators = parts.flatMap(({ translator }) => translator ?? []);
+  const readRequest = requestReader(gateway, translators);
 
   async function answerOf(key: string, outcome: Outcome, count?: number): Promise<Answer> {
     if (outcome.succeeded) return { json: { key, status: 'succeeded', receipt: outcome.receipt } };
-    throw await refusalOf(ledger, outcome, count);
+    throw await refusalOf(gateway.ledger, parts, outcome, count);
   }
 
   async function lookUp(key: string, transaction: string | undefined, mayRead: boolean): Promise<Answer> {
@@ -136,8 +132,8 @@ export function transactionRoutes({ modules, ledger, outcomes, account }: Transa
       needs: 'submit',
       params: { timeoutMs: timeoutNumber(WAIT_MS) },
       body: requestBody,
-      typedBy(installed) {
-        return [{ ...(this as Route), wholeBody: typedRequestBody(modules, installed) }];
+      typedBy(declared) {
+        return [{ ...(this as Route), wholeBody: typedRequestBody(gateway, translators, declared) }];
       },
       answers: ANSWERS,
       errors: [

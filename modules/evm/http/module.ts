@@ -1,16 +1,29 @@
 /** Calls contracts by the names of their functions. */
+
 import * as v from 'valibot';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
-import { type Ledger, recencyParams } from '../../../gateways/http/ledger.ts';
-import { invalidAt } from '../../../gateways/http/server/problem.ts';
-import { type Route, route } from '../../../gateways/http/server/route.ts';
+import {
+  checked,
+  type Gateway,
+  invalidAt,
+  type ModuleHttp,
+  type Route,
+  recencyParams,
+  route,
+  type Translate,
+  type Translator,
+} from '../../../gateways/http/module.ts';
+import { mustBe } from '../../../ledger/module/json.ts';
 import { AMOUNT_MAX } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
+import { utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { amountText, named, note, showing, textLike } from '../../../server/schemas.ts';
-import { functionCall, type Invocation, tryOut } from '../cli/invocation.ts';
+import { hasRightChecksum } from '../cli/abi.ts';
+import { linking } from '../cli/addresses.ts';
+import { callOperation, functionCall, type Invocation, tryOut } from '../cli/invocation.ts';
 
-export const contractCall = named(
+const contractCall = named(
   'CallByName',
   'A call of a function of a contract.',
   v.strictObject({
@@ -39,10 +52,10 @@ export const contractCall = named(
   }),
 );
 
-export type ContractCall = v.InferInput<typeof contractCall>;
+type ContractCall = v.InferInput<typeof contractCall>;
 
 /** `pointer` is the place of the call in the body. */
-export async function invocationOf(rpc: Rpc, call: ContractCall, pointer: string): Promise<Invocation> {
+async function invocationOf(rpc: Rpc, call: ContractCall, pointer: string): Promise<Invocation> {
   try {
     return await functionCall({ rpc }, call.contract, call.function, call.arguments ?? [], {
       value: BigInt(call.value ?? 0),
@@ -66,7 +79,7 @@ const contractResult = named(
   }),
 );
 
-export const contractRoute = (ledger: Ledger, account: Address): Route =>
+const contractRoute = ({ ledger, wallet }: Gateway): Route =>
   route({
     id: 'readContract',
     method: 'POST',
@@ -83,7 +96,44 @@ export const contractRoute = (ledger: Ledger, account: Address): Route =>
     async answer({ params, body }) {
       const rpc = await ledger.catchUp(params);
       const invocation = await invocationOf(rpc, body, '');
-      const output = await tryOut({ rpc }, invocation, account);
+      const output = await tryOut({ rpc }, invocation, wallet.address);
       return { json: { result: invocation.decodeResult!(output), output } };
     },
   });
+
+/** Not an operation of the ledger: the gateway makes an `evm.call` or `evm.callWithValue` of it. */
+const CALL_BY_NAME = 'evm.callByName';
+
+function callTranslation({ ledger }: Gateway): Translate {
+  const linked = new Set<Address>();
+  let rpc: Rpc | undefined;
+  return async (_kind, payload, pointer) => {
+    // The caller may just have published the contract, or created the token, through another gateway.
+    rpc ??= await ledger.catchUp({});
+    const invocation = await invocationOf(rpc, payload as ContractCall, `${pointer}/payload`);
+    const accounts = invocation.accounts.filter(account => !linked.has(account));
+    for (const account of accounts) linked.add(account);
+    return { operation: callOperation(invocation), preparations: linking(accounts) };
+  };
+}
+
+const translator: Translator = {
+  kinds: [CALL_BY_NAME],
+  takes: kind => kind === CALL_BY_NAME,
+  fingerprint(payload, pointer) {
+    const call = checked(contractCall, payload, `${pointer}/payload`);
+    return utf8(JSON.stringify([call.contract, call.function, call.arguments ?? [], call.value ?? '0']));
+  },
+  begin: callTranslation,
+  describe: () => [{ kind: CALL_BY_NAME, payload: contractCall, check: example => checked(contractCall, example) }],
+};
+
+export const evmHttp: ModuleHttp = {
+  routes: gateway => [contractRoute(gateway)],
+  tags: { contracts: 'Functions of contracts, by their names.' },
+  translator,
+  checkLeaf(shape, json) {
+    if (shape.type === 'fixed' && shape.isPrefixedHex && shape.length === 20 && !hasRightChecksum(json as string))
+      mustBe('an address with a right checksum', 'copy it again');
+  },
+};

@@ -1,20 +1,27 @@
 /** Operations of installed modules. Their types can change between the retries of a request. */
+
 import type { ModuleDeclarations } from '../../../client/api.ts';
 import { findModule, runningDeclarations } from '../../../client/reading/declarations.ts';
-import type { Ledger } from '../../../gateways/http/ledger.ts';
-import { invalidAt, type Problem, refusal } from '../../../gateways/http/server/problem.ts';
-import { encodeDeclared } from '../../../gateways/http/transactions/payload.ts';
-import { moduleNameOf } from '../../../ledger/module/installed.ts';
+import {
+  type Gateway,
+  invalidAt,
+  type Ledger,
+  refusal,
+  schemaOf,
+  type Translate,
+  type Translator,
+  unknownKind,
+} from '../../../gateways/http/module.ts';
+import { isOfInstalledModule, moduleNameOf } from '../../../ledger/module/installed.ts';
 import { type Bytes, compareText, utf8 } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { isJsonRecord } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
-import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
-import type { Operation } from '../../../ledger/types/transaction.ts';
 import { fault } from '../../../server/errors.ts';
+import { note } from '../../../server/schemas.ts';
 
 /** Tells a payload from others without its type. Neither the order of fields counts, nor one that is null. */
-export function fingerprintOf(payload: unknown): Bytes {
+function fingerprint(payload: unknown): Bytes {
   const text = JSON.stringify(payload ?? null, (_name, value) => {
     if (!isJsonRecord(value)) return value;
     const fields = Object.entries(value).filter(([, field]) => field !== null);
@@ -22,11 +29,6 @@ export function fingerprintOf(payload: unknown): Bytes {
   });
   return utf8(text);
 }
-
-export const unknownKind = (kind: string, pointer: string, kinds: readonly string[]): Problem =>
-  invalidAt(`${pointer}/kind`, 'is no kind of operation', didYouMean(kind.slice(0, 64), kinds, 'GET / lists them'));
-
-type Encode = (kind: string, payload: unknown, pointer: string) => Promise<Operation>;
 
 /** Throws why the gateway cannot encode operations of a module, unless the module runs by now. */
 async function explainAbsence(
@@ -49,8 +51,8 @@ async function explainAbsence(
   return declarations;
 }
 
-/** For one request: it asks once for each module what runs now. `builtIn` are the kinds that a typing error may mean. */
-export function installedEncoder(ledger: Ledger, builtIn: readonly string[]): Encode {
+/** Asks once for each module what runs now. */
+function begin({ ledger, payloads }: Gateway, builtIn: readonly string[]): Translate {
   const modules = new Map<string, ReturnType<typeof runningDeclarations>>();
   return async (kind, payload, pointer) => {
     const running = modules.getOrInsertComputed(moduleNameOf(kind), name => runningDeclarations(ledger.ask, name));
@@ -58,6 +60,28 @@ export function installedEncoder(ledger: Ledger, builtIn: readonly string[]): En
     const declared = declarations.operations.find(each => each.kind === kind);
     const kinds = declarations.operations.map(each => each.kind);
     if (declared === undefined) throw unknownKind(kind, pointer, kinds);
-    return { kind, payload: encodeDeclared(declared.payload as Shape, payload, `${pointer}/payload`) };
+    const encoded = payloads.encodeDeclared(declared.payload as Shape, payload, `${pointer}/payload`);
+    return { operation: { kind, payload: encoded } };
   };
 }
+
+/** Any other text cannot be hashed as a kind. */
+const KIND_FORM = /^(?=.{1,48}$)[a-z]+\.[a-z][a-zA-Z]*$/;
+
+export const translator: Translator = {
+  kinds: [],
+  takes: kind => KIND_FORM.test(kind) && isOfInstalledModule(kind),
+  fingerprint,
+  begin,
+  describe: ({ payloads }, declared) =>
+    declared
+      .flatMap(({ operations }) => operations)
+      .map(({ kind, text, payload, hasSigners }) => {
+        const signers = hasSigners ? ' It takes effect once enough members have sent the same.' : '';
+        return {
+          kind,
+          payload: note(`${text || `The payload of ${kind}.`}${signers}`, schemaOf(payload as Shape, true)),
+          check: example => payloads.encodeDeclared(payload as Shape, example, ''),
+        };
+      }),
+};

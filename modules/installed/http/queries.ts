@@ -1,14 +1,18 @@
 /** The queries of installed modules. One route serves them all, and the document shows each with its types. */
+
 import * as v from 'valibot';
 import { declarationsAt } from '../../../client/reading/declarations.ts';
-import { type Ledger, recencyParams } from '../../../gateways/http/ledger.ts';
-import { INSTALLED_PREFIX } from '../../../gateways/http/openapi/schemas.ts';
-import { type Route, route } from '../../../gateways/http/server/route.ts';
-import { valueOfJson } from '../../../gateways/http/transactions/payload.ts';
+import {
+  type Gateway,
+  INSTALLED_PREFIX,
+  type Route,
+  recencyParams,
+  route,
+  schemaOf,
+} from '../../../gateways/http/module.ts';
 import { moduleNameOf, QUERY_NAME, QUERY_NAME_FORM } from '../../../ledger/module/installed.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
-import { schemaOf } from '../../../node/rpc/openrpc/payloads.ts';
 import { heightNumber, note, text } from '../../../server/schemas.ts';
 import type { DeclaredQuery } from '../rules/declarations.ts';
 
@@ -40,7 +44,7 @@ function typedRoute(served: Route, { name, text: summary, params, result }: Decl
   };
 }
 
-export function queryRoute(ledger: Ledger): Route {
+export function queryRoute({ ledger, payloads }: Gateway): Route {
   const served: Route = route({
     id: 'runQuery',
     method: 'POST',
@@ -52,7 +56,8 @@ export function queryRoute(ledger: Ledger): Route {
     body: v.unknown(),
     answers: {},
     errors: ['NOT_FOUND', 'QUERY_TOO_HEAVY', 'PRUNED', 'NOT_FINAL_YET'],
-    typedBy: modules => modules.flatMap(({ queries }) => queries.map(query => typedRoute(served, query))),
+    typedBy: modules =>
+      modules.flatMap(({ queries }) => queries.map(query => typedRoute(served, query as DeclaredQuery))),
     async answer({ params: { query, height, ...recency }, body }) {
       const at = height === undefined ? {} : { height };
       const answer = await ledger.read('module_query', { query, params: body, ...at }, recency);
@@ -65,7 +70,7 @@ export function queryRoute(ledger: Ledger): Route {
           next,
         );
         const shape = declared?.queries.find(({ name }) => name === query)?.params;
-        if (shape !== undefined) valueOfJson(shape as Shape, body, '');
+        if (shape !== undefined) payloads.parse(shape as Shape, body, '');
       }
       return { json: unwrap(answer) };
     },

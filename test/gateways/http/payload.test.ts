@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { MODULE_HTTP } from '../../../app/http.ts';
 import { MODULES } from '../../../app/rules.ts';
+import type { Gateway } from '../../../gateways/http/module.ts';
 import { createComponents } from '../../../gateways/http/openapi/schemas.ts';
 import { parseBody } from '../../../gateways/http/server/json-body.ts';
-import { encodePayload } from '../../../gateways/http/transactions/payload.ts';
+import { Payloads } from '../../../gateways/http/transactions/payload.ts';
 import { typedRequestBody } from '../../../gateways/http/transactions/request.ts';
 import { toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { findOperation, operationKinds } from '../../support/modules.ts';
@@ -12,7 +14,8 @@ const { operations: vectors } = JSON.parse(
   readFileSync(new URL('../../../docs/vectors.json', import.meta.url), 'utf8'),
 );
 const TO = 'qr1qyqp54868mad56rdt8cffu5v4fzsumlv7mmhrcc5ag0qfnd6tpdq73qdd8mk5';
-const encoded = (kind: string, payload: unknown) => toHex(encodePayload(findOperation(kind)!.schema, payload, ''));
+const payloads = new Payloads(MODULE_HTTP.flatMap(({ checkLeaf }) => checkLeaf ?? []));
+const encoded = (kind: string, payload: unknown) => toHex(payloads.encode(findOperation(kind)!.schema, payload, ''));
 
 function pointerOf(run: () => unknown) {
   try {
@@ -35,7 +38,8 @@ it('does not take bytes in hex for base64, which they can also be', () => {
 
 it('shows only examples of operations that it accepts', () => {
   const { convert, schemas } = createComponents();
-  convert(typedRequestBody(MODULES), '');
+  const translators = MODULE_HTTP.flatMap(({ translator }) => translator ?? []);
+  convert(typedRequestBody({ rules: MODULES, payloads } as Gateway, translators, []), '');
   const places = schemas.Operation!.discriminator!.mapping;
   const examples = operationKinds().flatMap(kind => schemas[places[kind]!.split('/').at(-1)!]!.examples ?? []);
   expect(examples.length).toBeGreaterThan(operationKinds().length / 2);

@@ -7,14 +7,15 @@ import { sha256Hex } from '#crypto';
 import { MODULES } from '../../../../app/rules.ts';
 import type { AskNode } from '../../../../client/module-tables.ts';
 import { fetchEventFilter } from '../../../../gateways/follower/filter.ts';
-import type { Ledger } from '../../../../gateways/http/ledger.ts';
+import type { Gateway } from '../../../../gateways/http/module.ts';
+import { Payloads } from '../../../../gateways/http/transactions/payload.ts';
 import { activeModules } from '../../../../ledger/system/validators/module-change.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import { ok } from '../../../../ledger/types/errors.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { startInstallations } from '../../../../modules/installed/api/installations.ts';
 import { bundleFile } from '../../../../modules/installed/bundle/folder.ts';
-import { installedEncoder } from '../../../../modules/installed/http/operations.ts';
+import { translator } from '../../../../modules/installed/http/operations.ts';
 import type { ServicePorts } from '../../../../node/module.ts';
 import { LINUX } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
@@ -56,7 +57,8 @@ it('asks for earlier versions only if a filter needs them, and for each bundle o
     if (method === 'module_getBundle') return ok({ declarations: declaredBy(hash) });
     return ok({ active, versions, scheduled: null, declarations: declaredBy(active.hash) });
   }) as AskNode;
-  const send = () => installedEncoder({ ask } as Ledger, [])('shop.open', {}, '');
+  const gateway = { ledger: { ask }, payloads: new Payloads([]) } as Gateway;
+  const send = () => translator.begin(gateway, [])('shop.open', {}, '');
   const filter = async (kind: string) => (await fetchEventFilter(ask, { kinds: [kind] }, MODULES)).ok;
 
   await send();
