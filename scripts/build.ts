@@ -1,21 +1,26 @@
 /**
  * `npm run build [DIR]` puts the files that `npm pack` packs into a directory (default: `dist/`). They include the
  * dependencies, with native code for every platform, so the program runs there without an installation.
+ * The package `quorate-client` goes into DIR-client.
  */
+
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { replaceDirectory } from './bundle.ts';
+import { writeClientPackage } from './client-package.ts';
 import { compile, packedLibraries } from './compile.ts';
+import { ROOT } from './manifest.ts';
 
-const ROOT = join(import.meta.dirname, '..');
 /** A longer list would be cut off. It has some 1,500 files. */
 const LIST_BYTES_MAX = 16 * 2 ** 20;
 
 async function main(target: string): Promise<number> {
-  if (!mayReplace(target)) {
+  const client = `${target}-client`;
+  const taken = [target, client].find(path => !mayReplace(path));
+  if (taken !== undefined) {
     process.stderr.write(
-      `error: TARGET_EXISTS: ${target} is not an earlier build; name another directory, or remove it\n`,
+      `error: TARGET_EXISTS: ${taken} is not an earlier build; name another directory, or remove it\n`,
     );
     return 1;
   }
@@ -30,24 +35,23 @@ async function main(target: string): Promise<number> {
   if (status !== 0) return 1;
   // A list of packages up to npm 11, and from npm 12 on an object with them by name.
   const { files } = Object.values<{ readonly files: readonly { readonly path: string }[] }>(JSON.parse(stdout))[0]!;
-  // Build beside the target and replace it at the end, so that a failed build leaves it unchanged.
-  const draft = `${target}.${process.pid}`;
-  try {
-    // npm's list lacks indirect dependencies if node_modules is a link.
-    const own = files.map(({ path }) => path).filter(path => !path.includes('node_modules/'));
+  // npm's list lacks indirect dependencies if node_modules is a link.
+  const own = files.map(({ path }) => path).filter(path => !path.includes('node_modules/'));
+  await replaceDirectory(target, async draft => {
     for (const path of [...own, ...packedLibraries()]) cpSync(join(ROOT, path), join(draft, path), { recursive: true });
-    replaceDirectory(target, draft);
-  } finally {
-    rmSync(draft, { recursive: true, force: true });
-  }
-  process.stdout.write(`${target}\n`);
+  });
+  await replaceDirectory(client, writeClientPackage);
+  process.stdout.write(`${target}
+${client}
+`);
   return 0;
 }
 
 /** Only a missing or empty directory, or an earlier build, may be replaced. */
 function mayReplace(target: string): boolean {
   if (!existsSync(target) || readdirSync(target).length === 0) return true;
-  return existsSync(join(target, 'cli', 'quorate.js')) && !existsSync(join(target, 'scripts', 'build.ts'));
+  const isBuild = ['cli/quorate.js', 'types/client/api.d.ts'].some(path => existsSync(join(target, path)));
+  return isBuild && !existsSync(join(target, 'scripts', 'build.ts'));
 }
 
 process.exitCode = await main(resolve(process.argv[2] ?? join(ROOT, 'dist')));

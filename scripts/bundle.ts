@@ -2,14 +2,14 @@
  * `npm run program [DIR]` bundles the program into a few files (default: `program/`). The bundle starts in half the
  * time of the 1,600 separate modules, and uses less memory. `cli/quorate.js` runs it unless a source file is newer.
  */
+
 import { existsSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { bundleMachine } from '../modules/evm/machine/version-6/bundle.ts';
 import { bundleScripts } from './bundle-pages.ts';
-
-const ROOT = join(import.meta.dirname, '..');
+import { ROOT } from './manifest.ts';
 
 /** Modules that are started by path: the program itself and its worker threads. */
 const ENTRIES = ['app/main.ts', 'node/proposer/mining-worker.ts', 'node/signatures/verification-worker.ts'];
@@ -20,12 +20,22 @@ const NATIVE_LIBRARIES = ['level', 'sodium-native'];
 /** The usual entry reads its WebAssembly from a file beside it. */
 const ALIASES = { '@platformatic/wasm-utils': fileURLToPath(import.meta.resolve('@platformatic/wasm-utils/bundled')) };
 
-/** Replaces the directory `target` with `draft`. This is not atomic: for a moment there is no `target`. */
-export function replaceDirectory(target: string, draft: string): void {
+/**
+ * Has `write` fill a new directory beside `target`, and then puts that in its place, so that a failure leaves `target`
+ * as it was. This is not atomic: for a moment there is no `target`.
+ */
+export async function replaceDirectory<T>(target: string, write: (draft: string) => Promise<T>): Promise<T> {
+  const draft = `${target}.${process.pid}`;
   const former = `${draft}.former`;
-  if (existsSync(target)) renameSync(target, former);
-  renameSync(draft, target);
-  rmSync(former, { recursive: true, force: true });
+  try {
+    const result = await write(draft);
+    if (existsSync(target)) renameSync(target, former);
+    renameSync(draft, target);
+    rmSync(former, { recursive: true, force: true });
+    return result;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
 }
 
 /** Our own modules are imported for what they export. This lets a command leave out the rest of a module's door. */
@@ -60,30 +70,24 @@ async function bundleExplorer(): Promise<{ file: string; code: string; moduleIds
 /** The files that the program reads instead of importing them. */
 const PARTS = [bundleMachine, bundleExplorer];
 
-/** Builds the bundle and replaces `target` with it. Returns the folders of the libraries in it. */
-export async function bundle(target: string): Promise<string[]> {
-  const draft = `${target}.${process.pid}`;
+/** Writes the bundle into `dir`. Returns the folders of the libraries in it. */
+export async function bundle(dir: string): Promise<string[]> {
   const began = new Date();
-  try {
-    const bundled: string[] = [];
-    for (const entry of ENTRIES) bundled.push(...(await bundleEntry(entry, draft)));
-    for (const bundlePart of PARTS) {
-      const { file, code, moduleIds } = await bundlePart();
-      writeFileSync(join(draft, file), code);
-      bundled.push(...moduleIds);
-    }
-    // Date the bundle to the start of the build, so that a source saved during the build counts as newer.
-    utimesSync(join(draft, 'main.js'), began, began);
-    replaceDirectory(target, draft);
-    return librariesOf(bundled);
-  } finally {
-    rmSync(draft, { recursive: true, force: true });
+  const bundled: string[] = [];
+  for (const entry of ENTRIES) bundled.push(...(await bundleEntry(entry, dir)));
+  for (const bundlePart of PARTS) {
+    const { file, code, moduleIds } = await bundlePart();
+    writeFileSync(join(dir, file), code);
+    bundled.push(...moduleIds);
   }
+  // Date the bundle to the start of the build, so that a source saved during the build counts as newer.
+  utimesSync(join(dir, 'main.js'), began, began);
+  return librariesOf(bundled);
 }
 
 /** Returns the folders of the libraries that the modules belong to. */
-const librariesOf = (modules: readonly string[]): string[] => [
+export const librariesOf = (modules: readonly string[]): string[] => [
   ...new Set(modules.flatMap(path => /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(path) ?? [])),
 ];
 
-if (import.meta.main) await bundle(resolve(process.argv[2] ?? join(ROOT, 'program')));
+if (import.meta.main) await replaceDirectory(resolve(process.argv[2] ?? join(ROOT, 'program')), bundle);

@@ -19,8 +19,8 @@ export function packageIn(work: string) {
   /** Without a registry and with an empty cache. */
   const offline = ['--offline', '--cache', join(work, 'cache'), '--no-audit', '--no-fund'];
 
-  function install(): void {
-    // Packing replaces program/, from which other tests are running nodes. So pack a copy.
+  /** Building replaces program/, from which other tests are running nodes. */
+  function copyCheckout(): void {
     const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: ROOT });
     for (const path of String(listed).trim().split('\n'))
       if (existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(checkout, path));
@@ -31,10 +31,22 @@ export function packageIn(work: string) {
       if (packed.includes(path)) cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
       else symlinkSync(join(ROOT, path), join(checkout, path));
     }
+  }
+
+  function install(): void {
+    copyCheckout();
     expect(join(checkout, npm(checkout, 'pack', '--silent').trim())).toBe(tarball);
     mkdirSync(app);
     npm(app, 'install', '--prefix', app, ...offline, tarball);
   }
 
-  return { app, checkout, installed: join(app, 'node_modules', 'quorate'), tarball, offline, install };
+  function installClient(): void {
+    copyCheckout();
+    npm(checkout, 'run', 'build');
+    npm(checkout, 'pack', './dist-client');
+    mkdirSync(app);
+    npm(app, 'install', '--prefix', app, ...offline, join(checkout, `quorate-client-${version}.tgz`));
+  }
+
+  return { installClient, app, checkout, installed: join(app, 'node_modules', 'quorate'), tarball, offline, install };
 }
