@@ -3,9 +3,9 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { FinalReceipt } from '../client/api.ts';
+import { findCompletedIn, once } from '../client/idempotency/idempotency.ts';
 import { withoutPassword, withToken } from '../client/rpc/node-url.ts';
 import { type Credentials, checkedToken } from './auth/credentials.ts';
-import { type IdempotencyKeys, NO_IDEMPOTENCY_KEYS } from './ledger/idempotency.ts';
 import { type Nodes, nodesAt } from './ledger/nodes.ts';
 import type { Fields, Modules } from './module-cli.ts';
 import type { Output } from './output/output.ts';
@@ -32,7 +32,7 @@ export interface Context extends Nodes {
   readonly credentials: Credentials;
   readonly output: Output;
   readonly modules: Modules;
-  readonly idempotency: IdempotencyKeys;
+  readonly idempotency: { readonly once: typeof once; readonly findCompletedIn: typeof findCompletedIn };
   /** Set by a command that reads a receipt better than its events tell: the fields to show in their place. */
   readonly describeReceipt?: (receipt: FinalReceipt) => Fields;
 }
@@ -64,12 +64,9 @@ export function contextOf(command: Command): Context {
     credentials,
     output,
     modules,
-    idempotency: idempotencyOf(command),
+    idempotency: { once, findCompletedIn },
   };
 }
 
 /** Unlike the rest of the context, the modules are known before the arguments are parsed. */
 export const modulesOf = (command: Command): Modules => command.optsWithGlobals<GlobalOptions>().modules;
-
-export const idempotencyOf = (command: Command): IdempotencyKeys =>
-  modulesOf(command).clis.find(({ idempotency }) => idempotency)?.idempotency ?? NO_IDEMPOTENCY_KEYS;

@@ -17,7 +17,7 @@ import type { Millis, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { NodeModules } from '../node/rpc/module-api.ts';
 import type { Examination, ExaminedHome } from './doctor/examination.ts';
-import type { IdempotencyKeys } from './ledger/idempotency.ts';
+import type { withNames } from './ledger/idempotency.ts';
 import type { Output } from './output/output.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -79,8 +79,6 @@ export interface ModuleCli {
   readonly simulation?: { option(): Option; run(simulation: Simulation): Promise<boolean> };
   /** Begins its checks for `doctor`. */
   examine?(home: ExaminedHome): Promise<Examination>;
-  /** At most one module has them. */
-  readonly idempotency?: IdempotencyKeys;
 }
 
 /** Changes the genesis.json at a path, and may write its state file. Returns the fields to show. */
@@ -102,7 +100,7 @@ interface Extension<Run> {
 export interface StatementQuery {
   readonly rpc: Rpc;
   readonly options: OptionValues;
-  readonly idempotency: IdempotencyKeys;
+  readonly idempotency: { readonly withNames: typeof withNames };
 }
 
 export interface Simulation {

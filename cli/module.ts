@@ -40,7 +40,7 @@ export {
 } from './input/parse.ts';
 export { type Period, withPeriodOptions } from './input/period.ts';
 export { AMOUNT_OPTION, type ChainInfo, chainInfoFromNode, parseBaseUnits, readGenesis } from './ledger/chain-info.ts';
-export type { IdempotencyKey } from './ledger/idempotency.ts';
+export { parseOnceName } from './ledger/idempotency.ts';
 export { keepTrying } from './ledger/keep-trying.ts';
 export { fetchNewestItems } from './ledger/newest-items.ts';
 export { type Nodes, nodesAt, roundRobinClients, selectSynced, unlessDown } from './ledger/nodes.ts';

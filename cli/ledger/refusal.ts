@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FinalReceipt } from '../../client/api.ts';
+import { idempotencyKeysIn } from '../../client/idempotency/idempotency.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
 import { fetchRefusalText, isOwnRefusal, refusalText } from '../../client/transactions/refusals.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
@@ -52,7 +53,7 @@ export async function refusalOf(
   context: Context,
   display = displayOf(context),
 ): Promise<FaultError> {
-  const { rpc, modules, idempotency } = context;
+  const { rpc, modules } = context;
   const { code, operation, transaction, height } = receipt;
   const refused = operations[operation];
   const known = refused?.kind ?? (await refusedKind(rpc, receipt));
@@ -66,7 +67,7 @@ export async function refusalOf(
     concerns: receipt.concerns,
   };
   const shown = (await toDisplayValue(fields, { ...display, isOwnRefusal: isOwn })) as typeof fields;
-  const name = idempotency.keysIn(operations.slice(0, operation)).at(-1)?.name;
+  const name = idempotencyKeysIn(operations.slice(0, operation)).at(-1)?.name;
   const explain = isOwn ? undefined : modules.clis.find(({ reasons }) => reasons?.[code])?.reasons?.[code];
   const reason = (await explain?.(shown, rpc)) ?? null;
   const concerns = reason !== null || shown.concerns === '' ? '' : ` (${shown.concerns})`;

@@ -4,6 +4,7 @@
  */
 
 import { type Command, Option } from 'commander';
+import { once, onceValue } from '../../client/idempotency/idempotency.ts';
 import { createTransactionBody, signBody } from '../../client/transactions/transaction.ts';
 import { transactionFile } from '../../client/transactions/transaction-file.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
@@ -11,7 +12,7 @@ import { toHex } from '../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { TransactionId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
-import { type Context, contextOf, idempotencyOf } from '../context.ts';
+import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { parseDuration, parseHash } from '../input/parse.ts';
 import type { Output } from '../output/output.ts';
@@ -20,6 +21,7 @@ import { PASSPHRASE_OPTION, type PassphraseOptions } from '../wallet/passphrase.
 import { openSignatory, readWallet } from '../wallet/store.ts';
 import { AttemptFiles } from './attempt-files.ts';
 import { type ChainInfo, chainInfoFromGenesis, chainInfoFromNode } from './chain-info.ts';
+import { parseOnceName } from './idempotency.ts';
 import { selectForSending } from './nodes.ts';
 import { type CommandRequest, sendRequest } from './submit.ts';
 
@@ -63,15 +65,15 @@ export function withSendOptions(command: Command): Command {
     )
     .addOption(validForOption())
     .option('--after <id>', 'id of a transaction that must be recorded first', parseHash)
-    .addOption(onceOption(command))
+    .addOption(onceOption())
     .addOption(timeoutOption());
 }
 
-export const onceOption = (command: Command): Option =>
+export const onceOption = (_command?: Command): Option =>
   new Option(
     '--once <name>',
     'a name under which this takes effect only once, however often the command is run',
-  ).argParser(idempotencyOf(command).parseName);
+  ).argParser(parseOnceName);
 
 export const OFFLINE_OPTION = [
   '--offline [file]',
@@ -177,13 +179,13 @@ async function plan<O extends SendOptions>(
   context: SigningContext<O>,
   build: (context: SigningContext<O>) => BuiltOperations,
 ): Promise<Plan> {
-  const { home, options, idempotency } = context;
+  const { home, options } = context;
   const built = await build(context);
   const { operations, withoutTimestamps, oncePrefix }: TimestampedOperations =
     'withoutTimestamps' in built ? built : { operations: built, withoutTimestamps: built };
   const { address: sender } = readWallet(home, options.wallet);
-  const name = options.once ?? (oncePrefix && oncePrefix + toHex(idempotency.digestOf(withoutTimestamps)));
-  const named = name === undefined ? [] : [idempotency.once(sender, name, withoutTimestamps)];
+  const name = options.once ?? (oncePrefix && oncePrefix + toHex(onceValue(withoutTimestamps)));
+  const named = name === undefined ? [] : [once(sender, name, withoutTimestamps)];
   return { request: { sender, operations: [...named, ...withoutTimestamps] }, operations: [...named, ...operations] };
 }
 

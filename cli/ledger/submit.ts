@@ -1,6 +1,7 @@
 /** Sends a command's transaction until it is final, and reports the outcome. */
 
 import type { FinalReceipt, Inclusion } from '../../client/api.ts';
+import { findCompletedIn, idempotencyKeysIn, mayBeTaken } from '../../client/idempotency/idempotency.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { type AttemptStore, NO_ATTEMPTS, type Request, requestId } from '../../client/transactions/attempts.ts';
 import { type SubmitOptions, submitUntilFinal, waitUntilFinal } from '../../client/transactions/submit.ts';
@@ -30,12 +31,12 @@ export async function sendRequest(
   sign: () => Promise<IdentifiedTransaction> | IdentifiedTransaction,
   timeoutMs: number,
 ): Promise<void> {
-  const { home, rpc, output, idempotency } = context;
+  const { home, rpc, output } = context;
   // Nothing has been sent yet, so fail at once if no node answers.
   const { genesisId, now, finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
   const request = { ...wanted, ledger: genesisId };
   const files = new AttemptFiles(home);
-  const isNamed = idempotency.keysIn(request.operations).length > 0;
+  const isNamed = idempotencyKeysIn(request.operations).length > 0;
   // Do not send a transaction that was already done: the ledger would record its refusal for ever.
   if (await printEarlierReceipt(context, request, finalityDepth)) return files.claim(request)?.forget();
   if (!files.isEmpty() && !files.has(request)) {
@@ -78,9 +79,9 @@ export async function sendRequest(
 }
 
 /** Whoever adds --once to a retry, or leaves it out, means the same payment. Throws EARLIER_RUN_OPEN. */
-function checkNotRenamed({ idempotency, urls }: Context, request: Request, files: AttemptFiles): void {
+function checkNotRenamed({ urls }: Context, request: Request, files: AttemptFiles): void {
   const unnamed = ({ sender, operations }: CommandRequest): string =>
-    requestId({ ...request, sender, operations: operations.filter(one => idempotency.keysIn([one]).length === 0) });
+    requestId({ ...request, sender, operations: operations.filter(one => idempotencyKeysIn([one]).length === 0) });
   const wanted = unnamed(request);
   const isNamed = wanted !== requestId(request);
   const id = files.findReleased(kept => (isNamed ? kept.request : unnamed(kept.transaction.body)) === wanted);
@@ -166,7 +167,7 @@ async function printOutcome(
   receipt: FinalReceipt,
   finalityDepth: number,
 ): Promise<void> {
-  if (context.idempotency.isTaken(receipt.code) && (await printEarlierReceipt(context, body, finalityDepth))) return;
+  if (mayBeTaken(receipt) && (await printEarlierReceipt(context, body, finalityDepth))) return;
   await printReceipt(context, receipt, { finalityDepth, operations: body.operations });
 }
 
@@ -180,7 +181,7 @@ async function printEarlierReceipt(
   finalityDepth: number,
 ): Promise<boolean> {
   const { rpc, output } = context;
-  const done = unwrap(await context.idempotency.findCompletedIn(rpc, body));
+  const done = unwrap(await findCompletedIn(rpc, body));
   if (done.length === 0) return false;
   const ids = [...new Set(done.map(completed => completed.transaction))];
   const known = ids.filter(found => found !== null);

@@ -20,6 +20,7 @@ import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { parseTimeOption } from '../input/parse.ts';
 import type { Period } from '../input/period.ts';
+import { withNames } from '../ledger/idempotency.ts';
 import { displayOf, toDisplayValue } from '../output/display-values.ts';
 import { eventDescription } from '../output/event-text.ts';
 
@@ -67,7 +68,7 @@ export interface Statement {
   readonly movements: readonly Movement[];
 }
 
-type StatementContext = Pick<Context, 'rpc' | 'modules' | 'idempotency'>;
+type StatementContext = Pick<Context, 'rpc' | 'modules'>;
 
 /**
  * Calculates the opening balance backwards, from the present balance and all changes since then, so that earlier
@@ -79,7 +80,7 @@ export async function statementOf(
   address: Address,
   options: Period & { readonly token?: string },
 ): Promise<Statement> {
-  const { rpc, modules, idempotency } = context;
+  const { rpc, modules } = context;
   const { token: only, ...period } = options;
   const from = period.since === undefined ? 0 : parseTimeOption('--since', period.since);
   const to = period.until === undefined ? Number.POSITIVE_INFINITY : parseTimeOption('--until', period.until);
@@ -133,7 +134,7 @@ export async function statementOf(
   const references = await referencesOf(context, shown, options);
   const movements: Movement[] = [];
   for (const { events, time, transaction, sender } of items) {
-    for (const [event, name] of idempotency.withNames(events, sender).toReversed()) {
+    for (const [event, name] of withNames(events, sender).toReversed()) {
       const token = tokenOf(event);
       const change = changeOf(address, event);
       const holding = held.get(token);
@@ -210,12 +211,12 @@ async function historyOf(
 
 /** Returns the references that modules know for events, where the idempotency name of the transaction is not it. */
 async function referencesOf(
-  { rpc, modules, idempotency }: StatementContext,
+  { rpc, modules }: StatementContext,
   events: readonly ReceiptEvent[],
   options: OptionValues,
 ): Promise<ReadonlyMap<ReceiptEvent, string>> {
   const found = await Promise.all(
-    modules.clis.map(({ statement }) => statement?.run(events, { rpc, options, idempotency })),
+    modules.clis.map(({ statement }) => statement?.run(events, { rpc, options, idempotency: { withNames } })),
   );
   return new Map(found.flatMap(references => [...(references ?? [])]));
 }

@@ -66,6 +66,9 @@ export function once(under: string, name: string, operations: readonly Operation
 export const claimKey = (key: string, value: Bytes): Operation =>
   operationOf(put, { key, value, ttlMs: null, condition: ABSENT });
 
+/** Whether a refused transaction may have found one of its idempotency keys written. */
+export const mayBeTaken = ({ code }: { readonly code: string }): boolean => code === 'CONDITION_FAILED';
+
 /** The idempotency key of a transaction: the name it was made of, and the value that marks the operations as done. */
 export interface IdempotencyKey {
   readonly name: string;

@@ -1,11 +1,16 @@
 import type { Command } from 'commander';
-import type { HistoryItem } from '../../../client/api.ts';
+import type { HistoryItem, TransactionJson } from '../../../client/api.ts';
+import { mayBeTaken } from '../../../client/idempotency/idempotency.ts';
+import { decodeName } from '../../../client/idempotency/name.ts';
 import { balanceDirection } from '../../../client/reading/balance-change.ts';
 import { lookUpAll } from '../../../client/reading/lookups.ts';
+import { parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { put } from '../../../ledger/system/kv/put.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Context, contextOf } from '../../context.ts';
 import { integer } from '../../input/parse.ts';
 import { type Period, withPeriodOptions } from '../../input/period.ts';
+import { withNames } from '../../ledger/idempotency.ts';
 import { fetchNewestItems } from '../../ledger/newest-items.ts';
 import type { Fields } from '../../module-cli.ts';
 import { type Display, displayOf, toDisplayValue } from '../../output/display-values.ts';
@@ -69,12 +74,12 @@ async function historyRows(items: readonly HistoryItem[], address: Address, cont
 async function rowsOf(
   item: HistoryItem,
   address: Address,
-  { idempotency, modules }: Context,
+  { modules }: Context,
   display: Display,
 ): Promise<string[][]> {
   const { time, transaction } = item;
   const events = (await toDisplayValue(item.events, display)) as typeof item.events;
-  return idempotency.withNames(events, item.sender).map(([event, name]) => {
+  return withNames(events, item.sender).map(([event, name]) => {
     const sign = balanceDirection(address, event);
     const { amount } = event.attributes;
     const moved = sign === 0 ? '' : `${sign < 0 ? '-' : '+'}${amount}`;
@@ -84,22 +89,27 @@ async function rowsOf(
 
 const forName = (name: string | null): string => (name === null ? '' : ` for ${name}`);
 
+/** The idempotency name that an operation writes; null if it writes none. */
+function nameIn({ kind, payload }: TransactionJson['operations'][number]): string | null {
+  const name = kind === put.kind ? parseIdempotencyKey((payload as { readonly key: string }).key) : null;
+  return name && decodeName(name);
+}
+
 /** Longer fields, such as proofs, mean nothing to people. */
 const FIELD_LENGTH_MAX = 100;
 
 /** Describes an operation that the ledger refused. */
 async function refusalText(
   { transaction, operation, code }: HistoryItem,
-  { rpc, idempotency }: Context,
+  { rpc }: Context,
   display: Display,
 ): Promise<string> {
   const known = await rpc.call('tx_get', { id: transaction });
   const sent = known.ok ? known.value.transaction.operations.slice(0, operation + 1) : [];
   const refused = sent.at(-1);
   if (refused === undefined) return `refused: ${code}`;
-  const name = sent.map(idempotency.nameIn).findLast(written => written !== null) ?? null;
-  if (idempotency.isTaken(code) && idempotency.nameIn(refused) !== null)
-    return `not done again: ${name} was done before`;
+  const name = sent.map(nameIn).findLast(written => written !== null) ?? null;
+  if (mayBeTaken({ code }) && nameIn(refused) !== null) return `not done again: ${name} was done before`;
   const fields = (await toDisplayValue(refused.payload, display, refused.kind)) as Fields;
   const short = Object.entries(fields).filter(
     ([, field]) => typeof field === 'string' && field.length <= FIELD_LENGTH_MAX,

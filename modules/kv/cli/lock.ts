@@ -13,6 +13,7 @@ import {
   openSignatory,
   PASSPHRASE_OPTION,
   type PassphraseOptions,
+  parseOnceName,
   printable,
   refusalOf,
   selectSynced,
@@ -31,7 +32,7 @@ import { utf8 } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { acquireLock, LOCK_TTL_MS_MIN, type Lock } from '../client/lock.ts';
-import { checkValueSize, parseKvKey, parseOnceName, parseTtl } from './values.ts';
+import { checkValueSize, parseKvKey, parseTtl } from './values.ts';
 
 interface LockCommandOptions extends PassphraseOptions {
   readonly wallet: string;

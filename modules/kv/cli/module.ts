@@ -1,24 +1,10 @@
 import { type Fields, type ModuleCli, matching } from '../../../cli/module.ts';
-import { withIdempotencyNames } from '../../../client/idempotency/event-names.ts';
-import {
-  findCompleted,
-  findCompletedIn,
-  idempotencyKeysIn,
-  once,
-  onceKey,
-  onceValue,
-} from '../../../client/idempotency/idempotency.ts';
-import { decodeName } from '../../../client/idempotency/name.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { toBase64 } from '../../../client/transactions/transaction-file.ts';
-import { parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
 import { expiryOf, isKey, isLive, keyValues } from '../../../ledger/system/kv/key-value.ts';
-import { put } from '../../../ledger/system/kv/put.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
-import { keysOf, withKeys } from './earlier-names.ts';
-import { parseOnceName } from './values.ts';
 
 export const kvCli: ModuleCli = {
   name: 'kv',
@@ -42,24 +28,6 @@ export const kvCli: ModuleCli = {
   // What users have stored is shown as it is, also if it looks like a public key.
   showField: (_kind, _name, text) => text,
   provable: [{ entry: keyValues, parts: { name: matching(isKey) }, command: 'quorate kv proof', describe }],
-  idempotency: {
-    parseName: parseOnceName,
-    keyOf: onceKey,
-    digestOf: onceValue,
-    once,
-    isTaken: code => code === 'CONDITION_FAILED',
-    keysIn: idempotencyKeysIn,
-    findCompleted,
-    findCompletedIn,
-    keysOf,
-    withKeys,
-    nameIn({ kind, payload }) {
-      const name = kind === put.kind ? parseIdempotencyKey((payload as { readonly key: string }).key) : null;
-      return name && decodeName(name);
-    },
-    withNames: (events, sender) =>
-      withIdempotencyNames(events, sender).map(([event, name]) => [event, name && decodeName(name)]),
-  },
 };
 
 /** Leaves out the name. Only the complete state key is shown, as a member can choose a name like another entry's. */

@@ -1,7 +1,6 @@
 /** Parses and formats keys and values of the key-value store. */
 
 import { accept, parseDuration, usageError } from '../../../cli/module.ts';
-import { encodeName, NAME_LENGTH_MAX } from '../../../client/idempotency/name.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { isKey, KEY_BYTES_MAX, TTL_MS_MAX, VALUE_BYTES_MAX } from '../../../ledger/system/kv/key-value.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
@@ -10,16 +9,6 @@ const SHOWN_LENGTH_MAX = 80;
 
 /** Parses a key of the key-value store, or a prefix of keys. */
 export const parseKvKey = accept(isKey, 'key', `use 1 to ${KEY_BYTES_MAX} ASCII characters without spaces`);
-/**
- * Parses the name of a payment or of --once. An empty name is refused: otherwise a script with an unset variable would
- * give all its payments the same name.
- */
-export const parseOnceName = accept(
-  text => encodeName(text, KEY_BYTES_MAX) !== null,
-  'name for --once or a payment',
-  `give one such as invoice-4711, of 1 to ${NAME_LENGTH_MAX} visible characters; ` +
-    'joiners and the variation selectors of emoji are invisible',
-);
 
 /** Parses the lifetime of a value, in ms. */
 export function parseTtl(text: string): number {

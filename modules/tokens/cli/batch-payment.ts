@@ -30,6 +30,7 @@ import {
   writtenText,
 } from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
+import { mayBeTaken } from '../../../client/idempotency/idempotency.ts';
 import { readAccount } from '../../../client/reading/account-stream.ts';
 import { startTimer } from '../../../client/rpc/timer.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
@@ -220,7 +221,7 @@ async function outcomeOf(
   if (outcome.value.succeeded) return { outcome: 'paid' };
   // A payment under this name was recorded first: by another sender, or by an earlier run that did not learn its
   // outcome.
-  const [completed] = context.idempotency.isTaken(outcome.value.code) ? await findPaid(context, [payment]) : [];
+  const [completed] = mayBeTaken(outcome.value) ? await findPaid(context.rpc, [payment]) : [];
   if (completed?.ok && completed.value !== null)
     return { outcome: 'paidBefore', transaction: completed.value.transaction };
   if (completed?.ok === false)

@@ -1,6 +1,17 @@
 /** Finds the payments of a file that were made before: under their name, under another spelling, or by a colleague. */
 
-import { type Context, type IdempotencyKey, isShortenedNumber, readWallets } from '../../../cli/module.ts';
+import { type Context, isShortenedNumber, readWallets } from '../../../cli/module.ts';
+import {
+  findCompleted,
+  type IdempotencyKey,
+  idempotencyKeysIn,
+  onceKey,
+} from '../../../client/idempotency/idempotency.ts';
+import { decodeName } from '../../../client/idempotency/name.ts';
+import { eachPage } from '../../../client/reading/pages.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
+import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
+import { idempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
@@ -18,9 +29,9 @@ interface Row {
 type Verdict = Result<{ readonly transaction: string | null } | null, Fault>;
 
 /** Returns whether each row was paid under one of its own keys. */
-export async function findPaid({ rpc, idempotency }: Context, rows: readonly Row[]): Promise<Verdict[]> {
-  const keys = rows.map(({ operations }) => idempotency.keysIn(operations));
-  const results = (await idempotency.findCompleted(rpc, keys.flat())).values();
+export async function findPaid(rpc: Rpc, rows: readonly Row[]): Promise<Verdict[]> {
+  const keys = rows.map(({ operations }) => idempotencyKeysIn(operations));
+  const results = (await findCompleted(rpc, keys.flat())).values();
   return keys.map(own => {
     const found = own.map(() => results.next().value!);
     return found.find(result => result.ok && result.value !== null) ?? found.find(result => !result.ok) ?? ok(null);
@@ -45,7 +56,7 @@ export async function findRepeated<R extends Row>(
   { rows, due }: { readonly rows: readonly R[]; readonly due: readonly R[] },
   { hasNode, isAnyway }: { readonly hasNode: boolean; readonly isAnyway: boolean },
 ): Promise<ReadonlyMap<R, Verdict>> {
-  const { rpc, idempotency } = context;
+  const { rpc } = context;
   const verdicts = new Map<R, Verdict>();
   const refuse = (row: R, code: string, message: string, hint: string): void => {
     if (!verdicts.has(row)) verdicts.set(row, { ok: false, error: { code, message, hint } });
@@ -53,7 +64,7 @@ export async function findRepeated<R extends Row>(
   const suspect = (row: R, code: string, message: string, hint: string): void => {
     if (!isAnyway) refuse(row, code, message, `${hint}; ${CHECK_HINT}, or add --anyway`);
   };
-  const keyOf = ({ operations }: R): IdempotencyKey => idempotency.keysIn(operations).at(-1)!;
+  const keyOf = ({ operations }: R): IdempotencyKey => idempotencyKeysIn(operations).at(-1)!;
   const digestOf = (row: R): string => toHex(keyOf(row).value);
   const groups = Map.groupBy(
     due.map((row): Due<R> => ({ row, digest: digestOf(row) })),
@@ -66,24 +77,23 @@ export async function findRepeated<R extends Row>(
     );
 
   const isDue = new Set(due);
-  for (const other of rows)
-    for (const { row } of alike(other.name, digestOf(other)))
-      if (isSameNumber(row.name, other.name) && (!isDue.has(other) || other.line < row.line))
-        refuse(
-          row,
-          'NAME_SIMILAR',
-          `line ${other.line} has the same number, ${other.name}`,
-          `delete one line; ${CHECK_HINT}`,
-        );
-      else if (!isDue.has(other) || other.line < row.line)
-        suspect(row, 'NAME_SIMILAR', `line ${other.line} has the same payment as ${other.name}`, 'delete one line');
+  for (const other of rows) {
+    const { line, name } = other;
+    for (const { row } of alike(name, digestOf(other))) {
+      // Of two rows that are due, the first is paid.
+      if (isDue.has(other) && line >= row.line) continue;
+      if (isSameNumber(row.name, name))
+        refuse(row, 'NAME_SIMILAR', `line ${line} has the same number, ${name}`, `delete one line; ${CHECK_HINT}`);
+      else suspect(row, 'NAME_SIMILAR', `line ${line} has the same payment as ${name}`, 'delete one line');
+    }
+  }
   for (const row of due.filter(({ name }) => isShortenedNumber(name)))
     suspect(row, 'NAME_SHORTENED', `a spreadsheet has shortened the name to ${row.name}`, 'enter it again, as text');
   if (!hasNode || due.length === 0) return verdicts;
 
   const inFile = new Set(rows.map(row => keyOf(row).key));
   const respelt = new Map<R, IdempotencyKey>();
-  for await (const earlier of idempotency.keysOf(rpc, sender)) {
+  for await (const earlier of keysOf(rpc, sender)) {
     if (inFile.has(earlier.key)) continue;
     const digest = toHex(earlier.value);
     for (const { row, digest: own } of alike(earlier.name, digest))
@@ -92,14 +102,14 @@ export async function findRepeated<R extends Row>(
       else if (own === digest) respelt.set(row, earlier);
       else refuse(row, 'NAME_TAKEN', `the same number, ${earlier.name}, was used for something else`, CHECK_HINT);
   }
-  const completed = await idempotency.findCompleted(rpc, [...respelt.values()]);
+  const completed = await findCompleted(rpc, [...respelt.values()]);
   for (const [i, row] of [...respelt.keys()].entries()) verdicts.set(row, completed[i]!);
   if (isAnyway) return verdicts;
 
   const open = due.filter(row => !verdicts.has(row));
   for (const colleague of await payingColleagues(context, sender)) {
-    const keys = open.map(row => ({ ...keyOf(row), key: idempotency.keyOf(colleague, row.name) }));
-    for (const [i, found] of (await idempotency.findCompleted(rpc, keys)).entries())
+    const keys = open.map(row => ({ ...keyOf(row), key: onceKey(colleague, row.name) }));
+    for (const [i, found] of (await findCompleted(rpc, keys)).entries())
       if ((found.ok || found.error.code !== 'NAME_TAKEN') && unwrap(found) !== null)
         suspect(
           open[i]!,
@@ -109,6 +119,14 @@ export async function findRepeated<R extends Row>(
         );
   }
   return verdicts;
+}
+
+/** The idempotency keys that an account has written. */
+async function* keysOf(rpc: Rpc, sender: Address): AsyncGenerator<IdempotencyKey> {
+  const prefix = idempotencyKey(sender, '');
+  for await (const page of eachPage(rpc, 'kv_list', { prefix }))
+    for (const { key, value } of page)
+      yield { name: decodeName(key.slice(prefix.length)), key, value: decodeResponseBase64(value) };
 }
 
 const isSameNumber = (one: string, other: string): boolean =>
@@ -122,12 +140,16 @@ const indexOf = (name: string, digest: string): string =>
 const COLLEAGUES_MAX = 100;
 
 /** The other accounts in this home and of the sender's member that have ever used a name. */
-async function payingColleagues({ home, rpc, idempotency }: Context, sender: Address): Promise<readonly Address[]> {
+async function payingColleagues({ home, rpc }: Context, sender: Address): Promise<readonly Address[]> {
   const { member } = unwrap(await rpc.call('account_get', { address: sender, limit: 1 }));
   const page =
     member === null ? null : unwrap(await rpc.call('member_listAccounts', { member, limit: COLLEAGUES_MAX }));
   const accounts = [...readWallets(home).wallets, ...(page?.next === null ? page.items : [])];
   const others = new Set(accounts.map(({ address }) => address as Address));
   others.delete(sender);
-  return idempotency.withKeys(rpc, [...others]);
+  const firstKeys = await rpc.callMany(
+    'kv_list',
+    [...others].map(account => ({ prefix: idempotencyKey(account, ''), limit: 1 })),
+  );
+  return [...others].filter((_, i) => unwrap(firstKeys[i]!).items.length > 0);
 }

@@ -1,6 +1,7 @@
 /** Finds payees that could not spend what they receive: address books still name accounts that are out of use. */
 
 import { isChecked, readWallet, type SigningContext } from '../../../cli/module.ts';
+import { findCompletedIn, once } from '../../../client/idempotency/idempotency.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, unwrap } from '../../../ledger/types/errors.ts';
@@ -43,13 +44,10 @@ export async function requireActivePayee(
   if (inactive && !(await tookEffect(context, operations))) throw new FaultError(inactive);
 }
 
-async function tookEffect(
-  { rpc, home, options, idempotency }: SigningContext,
-  operations: readonly Operation[],
-): Promise<boolean> {
+async function tookEffect({ rpc, home, options }: SigningContext, operations: readonly Operation[]): Promise<boolean> {
   const { wallet, once: name } = options;
   if (name === undefined) return false;
   const { address: sender } = readWallet(home, wallet);
-  const body = { sender, operations: [idempotency.once(sender, name, operations)] };
-  return unwrap(await idempotency.findCompletedIn(rpc, body)).length > 0;
+  const body = { sender, operations: [once(sender, name, operations)] };
+  return unwrap(await findCompletedIn(rpc, body)).length > 0;
 }

@@ -9,6 +9,7 @@ import {
   isWithoutNode,
   numberReader,
   parseBaseUnits,
+  parseOnceName,
   printable,
   readLossyText,
   readTable,
@@ -17,6 +18,7 @@ import {
   type TableFormat,
   usageError,
 } from '../../../cli/module.ts';
+import { once, onceKey } from '../../../client/idempotency/idempotency.ts';
 import { isUnanswered } from '../../../client/rpc/node-faults.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
@@ -113,12 +115,8 @@ async function parsePayments(
   chainInfo: ChainInfo,
   check: Check,
 ): Promise<readonly Payment[]> {
-  const { idempotency } = context;
   const decimals = new Map<string, Promise<number>>();
-  const decimalsOf = (token: string): Promise<number> => {
-    if (!decimals.has(token)) decimals.set(token, chainInfo.decimalsOf(token));
-    return decimals.get(token)!;
-  };
+  const decimalsOf = (token: string): Promise<number> => decimals.getOrInsertComputed(token, chainInfo.decimalsOf);
   /** The line that first used each idempotency key. Two spellings of a name have the same key. */
   const linesByKey = new Map<string, number>();
   const payments: Payment[] = [];
@@ -138,7 +136,7 @@ async function parsePayments(
       return parseBaseUnits(plain, token, decimalsOf);
     });
     const uniqueName = await check(line, () => {
-      const key = idempotency.keyOf(sender, idempotency.parseName(name));
+      const key = onceKey(sender, parseOnceName(name));
       const earlier = linesByKey.get(key);
       if (earlier !== undefined)
         throw usageError(`line ${earlier} has the name ${name}, too`, 'give each payment its own name');
@@ -149,7 +147,7 @@ async function parsePayments(
     const paying = operationOf(transfer, { token, to, amount });
     // A number is also recorded as a spreadsheet saves it, so that the ledger refuses that spelling, too.
     const names = new Set([plainNumber(name) ?? name, name]);
-    const operations = [...[...names].map(each => idempotency.once(sender, each, [paying])), paying];
+    const operations = [...[...names].map(each => once(sender, each, [paying])), paying];
     const payment = { line, to, amount, token, decimals: await decimalsOf(token), name, operations };
     payments.push({ ...payment, outcome: 'toPay', transaction: null, error: null });
   }
@@ -165,7 +163,7 @@ async function markCompleted(
   check: Check,
 ): Promise<readonly Payment[]> {
   const hasNode = !isWithoutNode(options);
-  const paid = hasNode ? await findPaid(context, rows) : rows.map(() => ok(null));
+  const paid = hasNode ? await findPaid(context.rpc, rows) : rows.map(() => ok(null));
   const due = rows.filter((_, i) => paid[i]!.ok && paid[i]!.value === null);
   const repeated = await findRepeated(context, sender, { rows, due }, { hasNode, isAnyway: options.anyway === true });
   return Promise.all(

@@ -10,12 +10,11 @@ import { RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
 import { holdings } from '../../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../../ledger/types/address.ts';
 import { err } from '../../../../ledger/types/errors.ts';
-import { kvCli } from '../../../../modules/kv/cli/module.ts';
 import { runCli } from '../../../unit/cli/run.ts';
 import { failure, type StubAnswer, type StubServer, startStubServer } from '../../../unit/client/stub-server.ts';
 import { addressOf } from '../../../unit/node/rpc/ledger.ts';
 
-const contextWith = (rpc: Rpc) => ({ rpc, modules: CLI_MODULES, idempotency: kvCli.idempotency! });
+const contextWith = (rpc: Rpc) => ({ rpc, modules: CLI_MODULES });
 
 const [me, other] = [addressOf('alice'), addressOf('bob')];
 const at = (height: number) => new Date(Date.UTC(2026, 2, 1) + height * 1_000).toISOString();
