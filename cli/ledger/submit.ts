@@ -1,7 +1,7 @@
 /** Sends a command's transaction until it is final, and reports the outcome. */
 
 import type { FinalReceipt, Inclusion } from '../../client/api.ts';
-import { findCompletedIn, idempotencyKeysIn, mayBeTaken } from '../../client/idempotency/idempotency.ts';
+import { afterRefusal, findCompletedIn, idempotencyKeysIn, mayBeTaken } from '../../client/idempotency/idempotency.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { type AttemptStore, NO_ATTEMPTS, type Request, requestId } from '../../client/transactions/attempts.ts';
 import { type SubmitOptions, submitUntilFinal, waitUntilFinal } from '../../client/transactions/submit.ts';
@@ -167,7 +167,7 @@ async function printOutcome(
   receipt: FinalReceipt,
   finalityDepth: number,
 ): Promise<void> {
-  if (mayBeTaken(receipt) && (await printEarlierReceipt(context, body, finalityDepth))) return;
+  if (mayBeTaken(receipt) && (await printEarlierReceipt(context, body, finalityDepth, receipt))) return;
   await printReceipt(context, receipt, { finalityDepth, operations: body.operations });
 }
 
@@ -179,9 +179,12 @@ async function printEarlierReceipt(
   context: Context,
   body: Pick<CommandRequest, 'sender' | 'operations'>,
   finalityDepth: number,
+  refused?: FinalReceipt,
 ): Promise<boolean> {
   const { rpc, output } = context;
-  const done = unwrap(await findCompletedIn(rpc, body));
+  const found = await findCompletedIn(rpc, body);
+  if (!found.ok && refused) throw new FaultError(afterRefusal(refused, found.error));
+  const done = unwrap(found);
   if (done.length === 0) return false;
   const ids = [...new Set(done.map(completed => completed.transaction))];
   const known = ids.filter(found => found !== null);

@@ -3,13 +3,12 @@
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../api.ts';
-import { isNodeSpecific, isTransient } from '../rpc/node-faults.ts';
 import type { Rpc } from '../rpc/rpc.ts';
 import { ATTEMPTS_IN_MEMORY } from '../transactions/attempts.ts';
 import { type FindEarlier, sendTransaction, type TransactionOptions } from '../transactions/send.ts';
 import { waitUntilFinal } from '../transactions/submit.ts';
 import type { Signatory } from '../wallet/signing-key.ts';
-import { findCompletedIn, once } from './idempotency.ts';
+import { afterRefusal, findCompletedIn, once } from './idempotency.ts';
 
 export interface SendOptions extends TransactionOptions {
   /**
@@ -45,13 +44,7 @@ export async function sendOperations(
     if (refused === null) return earlierReceipt(limited, body);
     // Another call with the same name may have been faster.
     const faster = refused.code === 'CONDITION_FAILED' ? await earlierReceipt(limited, body) : null;
-    if (faster?.ok !== false || !(isTransient(faster.error) || isNodeSpecific(faster.error))) return faster;
-    return err({
-      code: 'OUTCOME_UNKNOWN',
-      message: `this may have been done before under the same name, but no node can tell (${faster.error.message})`,
-      hint: 'call it again with the same name',
-      data: { id: refused.transaction, lastError: faster.error.code },
-    });
+    return faster?.ok === false ? err(afterRefusal(refused, faster.error)) : faster;
   };
   return sendTransaction(rpc, account, wanted, options, findEarlier, ATTEMPTS_IN_MEMORY);
 }

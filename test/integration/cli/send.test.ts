@@ -142,6 +142,16 @@ describe('a payment with --once that was made before', () => {
     }
   });
 
+  it('is not reported as failed if the node cannot tell whether another run was faster', async () => {
+    overrides = having(
+      () => none,
+      () => failure('STORE_FAILED', -32603),
+    );
+    const { code, stderr } = await pay('--once', 'rent');
+    expect(code).toBe(3);
+    expect(stderr).toMatch(/^error: OUTCOME_UNKNOWN: this may have been done before under the same name/m);
+  });
+
   it('is not sent again', async () => {
     const before = sent().length;
     const items = [{ transaction: 'ab'.repeat(32) }];
