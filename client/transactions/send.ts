@@ -8,8 +8,8 @@ import { type Rpc, readingLocally, withTimeLimit } from '../rpc/rpc.ts';
 import { asVaultFault, type Signatory, waitingAtMost } from '../wallet/signing-key.ts';
 import { type AttemptStore, NO_ATTEMPTS } from './attempts.ts';
 import { fetchRefusalText, refusalFault } from './refusals.ts';
+import { submitRequest } from './sender.ts';
 import { OUTCOME_GRACE_MS, type SubmitOptions } from './submit.ts';
-import { submitRequest } from './submit-request.ts';
 import { signOperations, VALID_MS } from './transaction.ts';
 
 export interface TransactionOptions extends Omit<SubmitOptions, 'wasSent' | 'signedAt'> {
