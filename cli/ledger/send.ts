@@ -5,6 +5,7 @@
 
 import { type Command, Option } from 'commander';
 import { once, onceValue } from '../../client/idempotency/idempotency.ts';
+import type { Wanted } from '../../client/transactions/sender.ts';
 import { createTransactionBody, signBody } from '../../client/transactions/transaction.ts';
 import { transactionFile } from '../../client/transactions/transaction-file.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
@@ -23,7 +24,7 @@ import { AttemptFiles } from './attempt-files.ts';
 import { type ChainInfo, chainInfoFromGenesis, chainInfoFromNode } from './chain-info.ts';
 import { parseOnceName } from './idempotency.ts';
 import { selectForSending } from './nodes.ts';
-import { type CommandRequest, sendRequest } from './submit.ts';
+import { sendRequest } from './submit.ts';
 
 /** Options of a command that sends transactions. */
 export interface SendOptions extends PassphraseOptions {
@@ -169,7 +170,7 @@ export async function sendPrepared<O extends SendOptions>(
 }
 
 interface Plan {
-  readonly request: CommandRequest;
+  readonly request: Wanted;
   readonly operations: readonly Operation[];
   /** Why no new transaction may be made of them, if the earlier attempt turns out to have expired. */
   readonly objection?: FaultError;

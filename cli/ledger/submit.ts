@@ -1,12 +1,12 @@
 /** Sends a command's transaction until it is final, and reports the outcome. */
 
-import type { FinalReceipt, Inclusion } from '../../client/api.ts';
-import { afterRefusal, findCompletedIn, idempotencyKeysIn, mayBeTaken } from '../../client/idempotency/idempotency.ts';
+import type { ChainStatus, FinalReceipt, Inclusion } from '../../client/api.ts';
+import { idempotencyKeysIn } from '../../client/idempotency/idempotency.ts';
 import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { type AttemptStore, NO_ATTEMPTS, type Request, requestId } from '../../client/transactions/attempts.ts';
-import { submitRequest } from '../../client/transactions/sender.ts';
-import { type SubmitOptions, submitUntilFinal, waitUntilFinal } from '../../client/transactions/submit.ts';
-import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { type Sending, type Sent, sendOnce, type Wanted } from '../../client/transactions/sender.ts';
+import type { SubmitOptions } from '../../client/transactions/submit.ts';
+import { type Fault, FaultError, ok, unwrap } from '../../ledger/types/errors.ts';
 import type { IdentifiedTransaction, Operation } from '../../ledger/types/transaction.ts';
 import { type Context, rpcOptionText } from '../context.ts';
 import { displayOf, toDisplayValue } from '../output/display-values.ts';
@@ -18,77 +18,48 @@ import { AttemptFiles } from './attempt-files.ts';
 import { checkSameLedger } from './chain-info.ts';
 import { refusalOf, senderRefusal, unknownSenderRefusal } from './refusal.ts';
 
-export type CommandRequest = Omit<Request, 'ledger'>;
-
 /**
- * Sends the transaction that `sign` creates for `request` until it is final, and prints its receipt. The transaction is
+ * Sends the transaction that `sign` creates for `wanted` until it is final, and prints its receipt. The transaction is
  * kept in the home until then, so that the same command, if it is run again, finishes it instead of calling `sign`.
  * Throws if the ledger refuses the transaction, and OUTCOME_UNKNOWN after `timeoutMs`.
  */
 export async function sendRequest(
   context: Context,
-  wanted: CommandRequest,
+  wanted: Wanted,
   sign: () => Promise<IdentifiedTransaction> | IdentifiedTransaction,
   timeoutMs: number,
 ): Promise<void> {
-  const { home, rpc, output } = context;
   // Nothing has been sent yet, so fail at once if no node answers.
-  const { genesisId, now, finalityDepth } = unwrap(await rpc.call('chain_getStatus', {}));
-  const request = { ...wanted, ledger: genesisId };
-  const files = new AttemptFiles(home);
-  const isNamed = idempotencyKeysIn(request.operations).length > 0;
-  // Do not send a transaction that was already done: the ledger would record its refusal for ever.
-  if (await printEarlierReceipt(context, request, finalityDepth)) return files.claim(request)?.forget();
-  if (!files.isEmpty() && !files.has(request)) {
-    checkNotMoved(request, files);
-    checkNotRenamed(context, request, files);
-  }
-  const hintFor = (signed: IdentifiedTransaction): string =>
-    `run the same command again, which takes effect once; ${waitHint(context, signed)}`;
-  let stopListening = (): void => {};
-  const { transaction, outcome, isRepeated, close } = await submitRequest(rpc, request, {
-    attempts: isNamed ? ifWritable(files) : files,
-    now: Date.parse(now),
-    sign,
-    onSubmit({ transaction: signed, signedAt }, isRepeated) {
-      if (isRepeated) output.note(`finishing the same command of ${formatTimestamp(signedAt)}`);
-      output.note(`transaction ${signed.id}`);
-      stopListening();
-      stopListening = onTerminationSignal(() => output.fault(interrupted(signed, hintFor(signed))));
-      return { timeoutMs, ...inclusionListener(output, finalityDepth) };
+  const status = unwrap(await context.rpc.call('chain_getStatus', {}));
+  const request = { ...wanted, ledger: status.genesisId };
+  const files = new AttemptFiles(context.home);
+  await sendAndPrint(context, wanted, status, {
+    attempts: isNamed(wanted) ? ifWritable(files) : files,
+    sign() {
+      if (!files.has(request)) {
+        checkNotMoved(request, files);
+        checkNotRenamed(context, request, files);
+      }
+      return sign();
     },
-  }).catch(error => {
-    stopListening();
-    throw error;
+    onSubmit: ({ signedAt }) => ({ timeoutMs, signedAt }),
+    hintIfUnknown: signed => `run the same command again, which takes effect once; ${waitHint(context, signed)}`,
+    hintOf: (fault, { id }) => attemptHint(context, fault, id, files),
   });
-  let isReported = false;
-  try {
-    if (!outcome.ok) {
-      const fault = await explainFault(context, transaction, outcome.error, hintFor(transaction));
-      const hint = attemptHint(context, fault, transaction.id, files);
-      throw new FaultError({ ...fault, hint, data: { ...fault.data, transaction: transaction.id } });
-    }
-    if (isRepeated && outcome.value.succeeded && !isNamed)
-      output.warn('this has finished an earlier run whose outcome was unknown; another run would do it a second time');
-    await printOutcome(context, transaction, outcome.value, finalityDepth);
-    isReported = !output.isLost();
-  } finally {
-    stopListening();
-    close(isReported);
-  }
 }
+
+const isNamed = ({ operations }: Pick<Wanted, 'operations'>): boolean => idempotencyKeysIn(operations).length > 0;
 
 /** Whoever adds --once to a retry, or leaves it out, means the same payment. Throws EARLIER_RUN_OPEN. */
 function checkNotRenamed({ urls }: Context, request: Request, files: AttemptFiles): void {
-  const unnamed = ({ sender, operations }: CommandRequest): string =>
-    requestId({ ...request, sender, operations: operations.filter(one => idempotencyKeysIn([one]).length === 0) });
+  const unnamed = ({ sender, operations }: Wanted): string =>
+    requestId({ ...request, sender, operations: operations.filter(one => !isNamed({ operations: [one] })) });
   const wanted = unnamed(request);
-  const isNamed = wanted !== requestId(request);
-  const id = files.findReleased(kept => (isNamed ? kept.request : unnamed(kept.transaction.body)) === wanted);
+  const id = files.findReleased(kept => (isNamed(request) ? kept.request : unnamed(kept.transaction.body)) === wanted);
   if (id === null) return;
   throw new FaultError({
     code: 'EARLIER_RUN_OPEN',
-    message: `nothing was sent: the outcome of the same command ${isNamed ? 'without' : 'with'} --once is not known`,
+    message: `nothing was sent: the outcome of the same command ${isNamed(request) ? 'without' : 'with'} --once is not known`,
     hint: `run that one again, which finishes it; or run quorate tx wait ${id}${rpcOptionText(urls)}, after which this one takes effect too`,
     data: { earlier: id },
   });
@@ -136,70 +107,77 @@ export async function submit(
   genesisId: string | null,
   timeoutMs: number,
 ): Promise<void> {
-  const { rpc, output } = context;
-  const { finalityDepth, ...status } = unwrap(await rpc.call('chain_getStatus', {}));
+  const status = unwrap(await context.rpc.call('chain_getStatus', {}));
   checkSameLedger({ chainId: signed.body.chainId, genesisId }, status);
-  if (await printEarlierReceipt(context, signed.body, finalityDepth)) return;
-  output.note(`transaction ${signed.id}`);
   const wait = waitHint(context, signed);
-  const release = onTerminationSignal(() => output.fault(interrupted(signed, wait)));
+  await sendAndPrint(context, signed.body, status, {
+    sign: () => signed,
+    onSubmit: () => ({ timeoutMs }),
+    hintIfUnknown: () => wait,
+    hintOf: ({ code, hint }) =>
+      ['OUTCOME_UNKNOWN', 'EXPIRED'].includes(code) ? hint : `${hint}; if it was sent before, ${wait}`,
+  });
+}
+
+interface CommandSending extends Pick<Sending, 'attempts' | 'sign' | 'onSubmit'> {
+  hintIfUnknown(signed: IdentifiedTransaction): string;
+  /** Completes the hint of a transaction that has no receipt. */
+  hintOf(fault: Fault, signed: IdentifiedTransaction): string;
+}
+
+async function sendAndPrint(context: Context, wanted: Wanted, status: ChainStatus, how: CommandSending): Promise<void> {
+  const { rpc, output } = context;
+  const { finalityDepth } = status;
+  let stopListening = (): void => {};
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => stopListening());
+  const { transaction, outcome, completed, isRepeated, close } = await sendOnce(rpc, wanted, {
+    ...how,
+    status: ok(status),
+    lookUps: { before: rpc, after: rpc },
+    onSubmit(attempt, isRepeated) {
+      const { transaction: signed, signedAt } = attempt;
+      if (isRepeated) output.note(`finishing the same command of ${formatTimestamp(signedAt)}`);
+      output.note(`transaction ${signed.id}`);
+      stopListening();
+      stopListening = onTerminationSignal(() => output.fault(interrupted(signed, how.hintIfUnknown(signed))));
+      return { ...how.onSubmit(attempt, isRepeated), ...inclusionListener(output, finalityDepth) };
+    },
+  });
+  let isReported = false;
   try {
-    const result = await submitUntilFinal(rpc, signed, { timeoutMs, ...inclusionListener(output, finalityDepth) });
-    if (!result.ok) {
-      const fault = await explainFault(context, signed, result.error, wait);
-      const isCertain = ['OUTCOME_UNKNOWN', 'EXPIRED'].includes(fault.code);
-      throw new FaultError({
-        ...fault,
-        hint: isCertain ? fault.hint : `${fault.hint}; if it was sent before, ${wait}`,
-        data: { ...fault.data, transaction: signed.id },
-      });
+    if (transaction !== null && !outcome.ok) {
+      const fault = await explainFault(context, transaction, outcome.error, how.hintIfUnknown(transaction));
+      const data = { ...fault.data, transaction: transaction.id };
+      throw new FaultError({ ...fault, hint: how.hintOf(fault, transaction), data });
     }
-    await printOutcome(context, signed, result.value, finalityDepth);
+    if (isRepeated && unwrap(outcome).succeeded && !isNamed(wanted))
+      output.warn('this has finished an earlier run whose outcome was unknown; another run would do it a second time');
+    if (completed.length > 0) await printEarlier(context, { outcome, completed }, finalityDepth);
+    else await printReceipt(context, unwrap(outcome), { finalityDepth, operations: transaction!.body.operations });
+    isReported = !output.isLost();
   } finally {
-    release();
+    close(isReported);
   }
 }
 
-/** Prints the receipt of a transaction, or that of an earlier one which did the same under the same name. */
-async function printOutcome(
+/** Prints the receipt of the transaction that did the same under the same name, as far as the node still has it. */
+async function printEarlier(
   context: Context,
-  { body }: IdentifiedTransaction,
-  receipt: FinalReceipt,
+  { outcome, completed }: Pick<Sent, 'outcome' | 'completed'>,
   finalityDepth: number,
 ): Promise<void> {
-  if (mayBeTaken(receipt) && (await printEarlierReceipt(context, body, finalityDepth, receipt))) return;
-  await printReceipt(context, receipt, { finalityDepth, operations: body.operations });
-}
-
-/**
- * Prints the receipt of the transaction that did the same under the same name, as far as the node still has it. Returns
- * false if there is none.
- */
-async function printEarlierReceipt(
-  context: Context,
-  body: Pick<CommandRequest, 'sender' | 'operations'>,
-  finalityDepth: number,
-  refused?: FinalReceipt,
-): Promise<boolean> {
-  const { rpc, output } = context;
-  const found = await findCompletedIn(rpc, body);
-  if (!found.ok && refused) throw new FaultError(afterRefusal(refused, found.error));
-  const done = unwrap(found);
-  if (done.length === 0) return false;
-  const ids = [...new Set(done.map(completed => completed.transaction))];
+  const { output } = context;
+  const ids = [...new Set(completed.map(({ transaction }) => transaction))];
   const known = ids.filter(found => found !== null);
   const id = ids.length === 1 ? ids[0]! : null;
-  const receipt = id === null ? null : await waitUntilFinal(rpc, id);
   const which =
     known.length === 0 ? 'a transaction that this node cannot look up' : `transaction ${known.join(' and ')}`;
   const text = printable(`this was already done by ${which}; nothing was done again`);
-  if (!receipt?.ok) {
-    output.answer({ id, status: 'final', finalityDepth, succeeded: true }, () => text);
-    return true;
-  }
+  if (id === null || !outcome.ok)
+    return output.answer({ id, status: 'final', finalityDepth, succeeded: true }, () => text);
   output.note(text);
-  await printReceipt(context, receipt.value, { finalityDepth });
-  return true;
+  await printReceipt(context, outcome.value, { finalityDepth });
 }
 
 const interrupted = ({ id }: IdentifiedTransaction, hint: string): Fault => ({

@@ -7,8 +7,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode, list } from '../../ledger/types/codec.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
 import { OPERATIONS_MAX, type Operation, operation, type TransactionBody } from '../../ledger/types/transaction.ts';
-import type { FinalReceipt, KeyChange, KeyValue } from '../api.ts';
-import { isNodeSpecific, isTransient } from '../rpc/node-faults.ts';
+import type { KeyChange, KeyValue } from '../api.ts';
 import type { Rpc } from '../rpc/rpc.ts';
 import { operationOf, payloadsOf } from '../transactions/transaction.ts';
 import { toBase64 } from '../transactions/transaction-file.ts';
@@ -168,15 +167,4 @@ export async function findCompletedIn(
     hint: 'make a transaction of the others: quorate wallet send --file FILE --offline leaves out what was paid',
     data: { done: completed.map(done => ({ name: done.name, transaction: done.transaction })) },
   });
-}
-
-/** The fault of a look-up that was to tell whether a refusal means that another sender was faster. */
-export function afterRefusal({ transaction: id }: FinalReceipt, fault: Fault): Fault {
-  if (!isTransient(fault) && !isNodeSpecific(fault)) return fault;
-  return {
-    code: 'OUTCOME_UNKNOWN',
-    message: `this may have been done before under the same name, but no node can tell (${fault.message})`,
-    hint: 'repeat it with the same name',
-    data: { id, lastError: fault.code },
-  };
 }

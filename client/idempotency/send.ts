@@ -1,14 +1,13 @@
 /** Sends operations, with an idempotency key if they must take effect only once. */
 
-import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
+import type { Fault, Result } from '../../ledger/types/errors.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { FinalReceipt } from '../api.ts';
 import type { Rpc } from '../rpc/rpc.ts';
 import { ATTEMPTS_IN_MEMORY } from '../transactions/attempts.ts';
-import { type FindEarlier, sendTransaction, type TransactionOptions } from '../transactions/send.ts';
-import { waitUntilFinal } from '../transactions/submit.ts';
+import { sendTransaction, type TransactionOptions } from '../transactions/send.ts';
 import type { Signatory } from '../wallet/signing-key.ts';
-import { afterRefusal, findCompletedIn, once } from './idempotency.ts';
+import { once } from './idempotency.ts';
 
 export interface SendOptions extends TransactionOptions {
   /**
@@ -39,32 +38,5 @@ export async function sendOperations(
   { once: name, ...options }: SendOptions = {},
 ): Promise<Result<FinalReceipt, Fault>> {
   const wanted = name === undefined ? operations : [once(account.address, name, operations), ...operations];
-  const body = { sender: account.address, operations: wanted };
-  const findEarlier: FindEarlier = async (limited, refused) => {
-    if (refused === null) return earlierReceipt(limited, body);
-    // Another call with the same name may have been faster.
-    const faster = refused.code === 'CONDITION_FAILED' ? await earlierReceipt(limited, body) : null;
-    return faster?.ok === false ? err(afterRefusal(refused, faster.error)) : faster;
-  };
-  return sendTransaction(rpc, account, wanted, options, findEarlier, ATTEMPTS_IN_MEMORY);
-}
-
-/** Returns the receipt of the transaction that did the same under the same name; null if none did. */
-async function earlierReceipt(
-  rpc: Rpc,
-  body: Parameters<typeof findCompletedIn>[1],
-): Promise<Result<FinalReceipt, Fault> | null> {
-  const done = await findCompletedIn(rpc, body);
-  if (!done.ok) return done;
-  const [first] = done.value;
-  if (first === undefined) return null;
-  const receipt = first.transaction === null ? null : await waitUntilFinal(rpc, first.transaction);
-  return receipt?.ok
-    ? receipt
-    : err({
-        code: 'ALREADY_DONE',
-        message: `${first.name} was done before, but no node has returned the receipt`,
-        hint: 'it does not have to be done again',
-        data: { transaction: first.transaction },
-      });
+  return sendTransaction(rpc, account, wanted, options, ATTEMPTS_IN_MEMORY);
 }

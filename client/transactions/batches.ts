@@ -5,7 +5,7 @@ import type { IdentifiedTransaction, Operation } from '../../ledger/types/transa
 import type { ChainStatus, FinalReceipt } from '../api.ts';
 import type { Rpc } from '../rpc/rpc.ts';
 import { startTimer, TIMER_MS_MAX } from '../rpc/timer.ts';
-import { submitMany } from './submit-many.ts';
+import { type SubmitManyOptions, submitMany } from './submit-many.ts';
 
 type Outcome = Result<FinalReceipt, Fault>;
 
@@ -107,7 +107,7 @@ export async function sendChain<T>(
   items: Iterable<T>,
   options: ChainOptions<T>,
 ): Promise<boolean> {
-  const { batchSize, timeoutMs = TIMER_MS_MAX, signal } = options;
+  const { batchSize, timeoutMs, signal } = options;
   const sent = new Map<TransactionId, T>();
   async function* transactions(): AsyncGenerator<IdentifiedTransaction> {
     let after: TransactionId | null = null;
@@ -123,19 +123,35 @@ export async function sendChain<T>(
     }
   }
 
+  return submitUnlessStalled(nodes, transactions(), timeoutMs, {
+    concurrency: 1,
+    batchSize,
+    ...(signal && { signal }),
+    onOutcome({ id }, outcome) {
+      options.onOutcome(sent.get(id)!, outcome, id);
+      sent.delete(id);
+    },
+  });
+}
+
+/** Like {@link submitMany}. Returns false if it has given up, because no outcome has arrived for `timeoutMs`. */
+export async function submitUnlessStalled(
+  nodes: readonly Rpc[],
+  transactions: AsyncIterable<IdentifiedTransaction>,
+  timeoutMs: number = TIMER_MS_MAX,
+  { signal, onOutcome, ...options }: SubmitManyOptions,
+): Promise<boolean> {
   const stalled = new AbortController();
   const stall = (): void => stalled.abort();
   let timer = startTimer(stall, timeoutMs);
   try {
-    await submitMany(nodes, transactions(), {
-      concurrency: 1,
-      batchSize,
-      signal: AbortSignal.any([stalled.signal, ...(signal === undefined ? [] : [signal])]),
-      onOutcome({ id }, outcome) {
+    await submitMany(nodes, transactions, {
+      ...options,
+      signal: signal ? AbortSignal.any([stalled.signal, signal]) : stalled.signal,
+      onOutcome(transaction, outcome) {
         clearTimeout(timer);
         timer = startTimer(stall, timeoutMs);
-        options.onOutcome(sent.get(id)!, outcome, id);
-        sent.delete(id);
+        onOutcome?.(transaction, outcome);
       },
     });
     return true;

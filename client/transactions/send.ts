@@ -3,12 +3,12 @@
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
-import type { FinalReceipt } from '../api.ts';
+import type { ChainStatus, FinalReceipt } from '../api.ts';
 import { type Rpc, readingLocally, withTimeLimit } from '../rpc/rpc.ts';
 import { asVaultFault, type Signatory, waitingAtMost } from '../wallet/signing-key.ts';
-import { type AttemptStore, NO_ATTEMPTS } from './attempts.ts';
+import type { AttemptStore } from './attempts.ts';
 import { fetchRefusalText, refusalFault } from './refusals.ts';
-import { submitRequest } from './sender.ts';
+import { type Sending, sendOnce } from './sender.ts';
 import { OUTCOME_GRACE_MS, type SubmitOptions } from './submit.ts';
 import { signOperations, VALID_MS } from './transaction.ts';
 
@@ -24,50 +24,36 @@ export interface TransactionOptions extends Omit<SubmitOptions, 'wasSent' | 'sig
 const TIMEOUT_MS = VALID_MS + OUTCOME_GRACE_MS;
 
 /**
- * Looks for an earlier transaction that did the same, and returns its receipt; null if there is none. It is called
- * before the transaction is sent, and again with its receipt if the ledger has refused it.
- */
-export type FindEarlier = (rpc: Rpc, refused: FinalReceipt | null) => Promise<Result<FinalReceipt, Fault> | null>;
-
-/**
  * Sends the operations as one transaction, and returns its receipt once it has taken effect. If the ledger refuses it,
  * returns a fault with the code of the refusal, and the receipt in `data`. Give `attempts` unless the ledger refuses
- * to do the operations twice.
+ * to do the operations twice, or they may be done twice. Only then are idempotency names looked up, too.
  */
 export async function sendTransaction(
   rpc: Rpc,
-  account: Signatory,
+  { address, key }: Signatory,
   operations: readonly Operation[],
   { chainId, timeoutMs = TIMEOUT_MS, ...options }: TransactionOptions = {},
-  findEarlier: FindEarlier = async () => null,
-  attempts: AttemptStore = NO_ATTEMPTS,
+  attempts?: AttemptStore,
 ): Promise<Result<FinalReceipt, Fault>> {
   const deadline = performance.now() + timeoutMs;
   const leftMs = () => Math.max(0, deadline - performance.now());
   const limited = withTimeLimit(rpc, leftMs, options.signal);
-  // A refused transaction stays on the ledger, so do not send what was already done.
-  const [status, earlier] = await Promise.all([
-    limited.call('chain_getStatus', {}),
-    findEarlier(readingLocally(limited), null),
-  ]);
-  if (earlier !== null) return earlier;
-  if (!status.ok) return status;
-  const ledger = { now: status.value.now, chainId: (chainId ?? status.value.chainId) as ChainId };
-  const request = { ledger: `${ledger.chainId} ${status.value.genesisId}`, sender: account.address, operations };
-  const waiting = () => ({ timeoutMs: leftMs(), signal: options.signal });
-  const submitted = await submitRequest(rpc, request, {
-    attempts,
-    now: Date.parse(ledger.now),
-    sign: () =>
-      signOperations(ledger, { address: account.address, key: waitingAtMost(account.key, waiting()) }, operations),
-    onSubmit: () => ({ ...options, timeoutMs: leftMs() }),
-  }).then(ok, asVaultFault);
-  if (!submitted.ok) return submitted;
-  const { outcome: sent, close } = submitted.value;
+  const chainIdOf = (status: ChainStatus): ChainId => (chainId ?? status.chainId) as ChainId;
+  const sending: Sending = {
+    status: limited.call('chain_getStatus', {}),
+    ...(attempts && { attempts, lookUps: { before: readingLocally(limited), after: limited } }),
+    ledgerOf: status => `${chainIdOf(status)} ${status.genesisId}`,
+    sign(status) {
+      const account = { address, key: waitingAtMost(key, { timeoutMs: leftMs(), signal: options.signal }) };
+      return signOperations({ now: status.now, chainId: chainIdOf(status) }, account, operations);
+    },
+    onSubmit: ({ signedAt }) => ({ ...options, signedAt, timeoutMs: leftMs() }),
+  };
+  const sent = await sendOnce(rpc, { sender: address, operations }, sending).then(ok, asVaultFault);
+  if (!sent.ok) return sent;
+  const { outcome, close } = sent.value;
   close(true);
-  if (!sent.ok || sent.value.succeeded) return sent;
-  const done = await findEarlier(limited, sent.value);
-  if (done !== null) return done;
-  const text = await fetchRefusalText(limited.call, sent.value, operations[sent.value.operation]?.kind);
-  return err(refusalFault(sent.value, operations, account.address, text));
+  if (!outcome.ok || outcome.value.succeeded) return outcome;
+  const text = await fetchRefusalText(limited.call, outcome.value, operations[outcome.value.operation]?.kind);
+  return err(refusalFault(outcome.value, operations, address, text));
 }

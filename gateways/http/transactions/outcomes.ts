@@ -3,16 +3,23 @@
  * the hash of the request if that took effect, and the hash and the id of the transaction if it was refused.
  */
 import type { FinalReceipt, KeyValue, KnownTransaction, TransactionJson } from '../../../client/api.ts';
-import { claimKey, onceKey, recordIn, WRITE_AND_DELETION, writerIn } from '../../../client/idempotency/idempotency.ts';
+import {
+  claimKey,
+  mayBeTaken,
+  onceKey,
+  recordIn,
+  WRITE_AND_DELETION,
+  writerIn,
+} from '../../../client/idempotency/idempotency.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
 import { type Rpc, readingLocally } from '../../../client/rpc/rpc.ts';
-import { submitUntilFinal } from '../../../client/transactions/submit.ts';
+import { type Sending, sendOnce } from '../../../client/transactions/sender.ts';
 import { signOperations } from '../../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import { put } from '../../../ledger/system/kv/put.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
-import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { fault } from '../../../server/errors.ts';
@@ -67,7 +74,10 @@ function finalOf(
 const isOverBudget = (error: unknown): boolean =>
   error instanceof FaultError && (error.data.lastError ?? error.code) === 'OVER_BUDGET';
 
-/** The reserve admits a vote, but not its seal. Clients repeat a 429 by themselves, which would use up the reserve. */
+/**
+ * The reserve of the budget covers a vote, but not the transaction that records its refusal. The status is not 429:
+ * clients repeat that by themselves, which would use up the reserve.
+ */
 function refusedForNow(receipt: FinalReceipt): Problem {
   const { code, concerns } = receipt;
   const message =
@@ -81,7 +91,7 @@ export class Outcomes {
   readonly #ports: OutcomePorts;
   /** A node that is cut off may answer: what it has recorded stays true, and the ledger checks the rest. */
   readonly #local: Rpc;
-  /** Only spares the ledger transactions that it would refuse. */
+  /** Retries join these. That is not needed for safety: it only spares the ledger transactions that it would refuse. */
   readonly #attempts = new Map<string, Attempt>();
   #attemptBytes = 0;
 
@@ -158,9 +168,12 @@ export class Outcomes {
     return receipt.succeeded ? { hash, succeeded: true, receipt } : this.#seal(key, hash, receipt);
   }
 
-  /** A refused transaction leaves the key free, and the attempt of a gateway that was killed could still take it. */
+  /**
+   * Records a refusal under the key. A refused transaction leaves the key free, and the attempt of a gateway that was
+   * killed could still take it.
+   */
   async #seal(key: string, hash: Bytes, refused: FinalReceipt): Promise<Outcome> {
-    const isTaken = refused.operation === 0 && refused.code === 'CONDITION_FAILED';
+    const isTaken = refused.operation === 0 && mayBeTaken(refused);
     const seal = claimKey(key, concatBytes(hash, fromHex(refused.transaction)!));
     const last = isTaken
       ? refused
@@ -173,12 +186,19 @@ export class Outcomes {
     throw refusal(fault('BUSY', message, { hint: 'check that the account of the gateway may send transactions' }));
   }
 
+  /** No attempt is kept here: other gateways could not find it. The key on the ledger keeps them all apart. */
   async #send(operations: readonly Operation[], onSent?: (id: string) => void): Promise<FinalReceipt> {
     const { ledger, wallet, stopped } = this.#ports;
     const key = waitingAtMost(wallet.key, { timeoutMs: VAULT_WAIT_MS });
-    const transaction = await signOperations(await ledger.status(), { address: wallet.address, key }, operations);
-    onSent?.(transaction.id);
-    return unwrap(await submitUntilFinal(ledger.rpc, transaction, { signal: stopped }));
+    const sending: Sending = {
+      status: ok(await ledger.status()),
+      sign: status => signOperations(status, { address: wallet.address, key }, operations),
+      onSubmit({ transaction }) {
+        onSent?.(transaction.id);
+        return { signal: stopped };
+      },
+    };
+    return unwrap((await sendOnce(ledger.rpc, { sender: wallet.address, operations }, sending)).outcome);
   }
 
   async #transaction(id: string): Promise<ReturnType<typeof finalOf>> {

@@ -32,10 +32,9 @@ import {
 import type { FinalReceipt } from '../../../client/api.ts';
 import { mayBeTaken } from '../../../client/idempotency/idempotency.ts';
 import { readAccount } from '../../../client/reading/account-stream.ts';
-import { startTimer } from '../../../client/rpc/timer.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
-import { submitMany } from '../../../client/transactions/submit-many.ts';
+import { submitUnlessStalled } from '../../../client/transactions/batches.ts';
 import { asVaultFault, type Signatory } from '../../../client/wallet/signing-key.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
@@ -156,7 +155,7 @@ async function refuseUnpayable({ rpc }: Context, sender: Address, payments: read
   });
 }
 
-/** Sends the payments and returns them with their outcome. */
+/** Sends the payments and returns them with their outcome. They all have names, so no attempt has to be kept. */
 async function pay(
   context: Context,
   chainInfo: ChainInfo,
@@ -176,26 +175,14 @@ async function pay(
     }
   }
   const outcomes = new Map<string, Result<FinalReceipt, Fault>>();
-  const stalled = new AbortController();
-  const { signal } = stalled;
-  const timer = startTimer(() => stalled.abort(), options.timeout);
   const showProgress = output.progress('Payments', due.length);
   const release = onTerminationSignal(() => output.fault(outcomeUnknown('interrupted while payments were being sent')));
-  try {
-    await submitMany(roundRobinClients(context), signed(), {
-      signal,
-      onOutcome({ id }, outcome) {
-        timer.refresh();
-        outcomes.set(id, outcome);
-        showProgress(outcomes.size);
-      },
-    });
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  } finally {
-    clearTimeout(timer);
-    release();
-  }
+  await submitUnlessStalled(roundRobinClients(context), signed(), options.timeout, {
+    onOutcome({ id }, outcome) {
+      outcomes.set(id, outcome);
+      showProgress(outcomes.size);
+    },
+  }).finally(release);
   const display = displayOf(context);
   const results: Payment[] = [];
   for (const [transaction, payment] of sent)
