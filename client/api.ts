@@ -283,10 +283,7 @@ export interface TokenState {
   readonly decimals: number;
   /** What all holders have, set aside and staked amounts included, and `rewardPool`. */
   readonly supply: string;
-  /**
-   * The part of the supply that no account has yet: the rewards for stake are paid from it. Nodes of earlier
-   * releases leave it out.
-   */
+  /** The part of the supply that no account has yet: the rewards for stake are paid from it. */
   readonly rewardPool: string;
   /** The accounts that may mint, freeze and unfreeze the token. */
   readonly admins: readonly Address[];

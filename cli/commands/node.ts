@@ -118,9 +118,7 @@ export function registerNode(program: Command): void {
 async function infoOf(rpc: Rpc, faultModel: string): Promise<NodeInfo> {
   const info = unwrap(await rpc.call('node_getInfo', {}));
   if (faultModel !== 'crash' || info.validatorKey === null) return info;
-  const polled = await rpc.call('node_pollValidators', {});
-  if (!polled.ok && polled.error.code === 'METHOD_NOT_FOUND') return info;
-  const others = unwrap(polled).silent.filter(key => key !== info.validatorKey);
+  const others = unwrap(await rpc.call('node_pollValidators', {})).silent.filter(key => key !== info.validatorKey);
   return { ...info, consensus: { ...info.consensus, missing: [...new Set([...info.consensus.missing, ...others])] } };
 }
 
@@ -130,13 +128,11 @@ interface Governance {
   readonly proposals: readonly ProposalState[];
 }
 
-/** Null for a node of an earlier release, whose status is needed while a network is upgraded. */
-async function governanceOf(rpc: Rpc): Promise<Governance | null> {
+async function governanceOf(rpc: Rpc): Promise<Governance> {
   const [inForce, proposals] = await Promise.all([
     rpc.call('validator_getParameters', {}),
     everyItem(rpc, 'validator_listProposals', {}),
   ]);
-  if (!inForce.ok && inForce.error.code === 'METHOD_NOT_FOUND') return null;
   const { parameters, scheduled } = unwrap(inForce);
   const byName = (values: readonly ParameterValue[]) =>
     Object.fromEntries(values.map(({ name, value }) => [name, value]));

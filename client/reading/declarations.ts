@@ -14,10 +14,10 @@ export interface DeclaredVersion extends ModuleVersion {
   readonly declarations: ModuleDeclarations | null;
 }
 
-/** Returns null if the network has no such module. A node of an earlier release knows none. */
+/** Returns null if the network has no such module. */
 export async function findModule(call: AskNode, name: string): Promise<Result<KnownModule | null, Fault>> {
   const found = await call('module_get', { name });
-  return !found.ok && ['NOT_FOUND', 'METHOD_NOT_FOUND'].includes(found.error.code) ? ok(null) : found;
+  return !found.ok && found.error.code === 'NOT_FOUND' ? ok(null) : found;
 }
 
 /** As many as a module can have versions. */

@@ -41,8 +41,7 @@ const tokenObject = named(
     decimals: countNumber,
     supply: note('What all holders have, set aside and staked amounts included, and `rewardPool`.', amountText),
     rewardPool: note(
-      'The part of the supply that no account has yet: the rewards for stake are paid from it. Nodes of earlier ' +
-        'releases leave it out.',
+      'The part of the supply that no account has yet: the rewards for stake are paid from it.',
       showing('0', amountText),
     ),
     admins: note('The accounts that may mint, freeze and unfreeze the token.', v.array(addressText)),

@@ -90,7 +90,7 @@ function registerQueries(token: Command): void {
     .action(async (symbol: string, _options, command: Command) => {
       const { rpc, output } = contextOf(command);
       const known = unwrap(await rpc.call('token_get', { token: parseTokenSymbol(symbol) }));
-      const { creator, terms = [], members = [], rewardPool = '0' } = known;
+      const { creator, terms, members, rewardPool } = known;
       const pool = ['reward pool', formatAmount(BigInt(rewardPool), known.decimals)] as const;
       output.answer(known, () =>
         fieldTable([
