@@ -2,7 +2,6 @@
  * Files that carry signed transactions between machines. They are JSON that people can read, but only the field `tx`
  * counts: the canonical encoding in base64. That base64 text alone is accepted as well.
  */
-import * as base64 from '@exodus/bytes/base64.js';
 import { identify } from '../../ledger/crypto/ids.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
@@ -25,12 +24,14 @@ const VERSION = 1;
 const FILE_LENGTH_MAX = 2 * TRANSACTION_BYTES_MAX;
 
 /** Encodes bytes as base64 with padding. */
-export const toBase64 = (bytes: Bytes): string => base64.toBase64(bytes);
+export const toBase64 = (bytes: Bytes): string => bytes.toBase64();
 
 /** Decodes base64. Returns null if `text` is not exactly what {@link toBase64} would write. */
 export function fromBase64(text: string): Bytes | null {
   try {
-    return base64.fromBase64(text, { padding: true });
+    const bytes = Uint8Array.fromBase64(text, { lastChunkHandling: 'strict' });
+    // Even in strict mode, the decoder skips white space.
+    return text.length === 4 * Math.ceil(bytes.length / 3) ? bytes : null;
   } catch {
     return null;
   }
