@@ -16,7 +16,7 @@ import type { Fault } from '../ledger/types/errors.ts';
 import type { Millis, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { NodeModules } from '../node/rpc/module-api.ts';
-import type { Examination, ExaminedHome } from './doctor/examination.ts';
+import type { Examination, ExaminedHome } from './doctor/finding.ts';
 import type { withNames } from './ledger/idempotency.ts';
 import type { Output } from './output/output.ts';
 

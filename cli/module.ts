@@ -11,7 +11,7 @@ export { isLoopback } from '../server/endpoint.ts';
 export { openKey } from '../server/key-file.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
 export { type Context, contextOf, redactedUrls, rpcOptionText } from './context.ts';
-export type { Examination, ExaminedHome } from './doctor/examination.ts';
+export type { Examination, ExaminedHome } from './doctor/finding.ts';
 export { atFault, type Finding, fine, unknown, warning } from './doctor/finding.ts';
 export { EXIT_FAILED, exitCodeOf, faultLine, faultOf, isSystemError, usageError } from './fault.ts';
 export { tryLockFile } from './file-lock.ts';
@@ -84,13 +84,13 @@ export { checkNotRunning } from './network/process.ts';
 export {
   type Display,
   displayOf,
+  eventDescription,
   fieldsOf,
   NOT_ASKED,
   NOT_KNOWN,
   toDisplayValue,
   toJsonValue,
 } from './output/display-values.ts';
-export { eventDescription } from './output/event-text.ts';
 export { paragraph } from './output/help.ts';
 export { indentedText } from './output/indented-text.ts';
 export { fieldTable, printable, printableLines, table } from './output/layout.ts';

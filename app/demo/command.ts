@@ -8,11 +8,10 @@ import { TERMINATION_SIGNALS } from '../../cli/termination-signals.ts';
 import { TIMER_MS_MAX } from '../../client/rpc/timer.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { ENGINE_NAMES } from '../../node/engines.ts';
-import { checkScenarioResult } from './check.ts';
 import { createDemoNetwork, type DemoNetwork, STARTUP_STEPS, startDemoNetwork } from './network.ts';
 import { VALIDATORS } from './participants.ts';
 import { reportOf, startAgain } from './report.ts';
-import { runScenario, type ScenarioResult } from './scenario.ts';
+import { checkScenarioResult, runScenario, type ScenarioResult } from './scenario.ts';
 
 interface DemoOptions {
   readonly engine: string;

@@ -5,9 +5,9 @@ import { fieldTable, table } from '../../cli/output/layout.ts';
 import { COMMAND, killingOf, quoted, settingOf } from '../../cli/output/shell.ts';
 import { tree } from '../../modules/supply/cli/format.ts';
 import { RECALLED } from './chapters.ts';
+import type { Recall, RecallLine } from './holdings.ts';
 import type { DemoNetwork } from './network.ts';
 import { ALICE, BOB, ORGANISATIONS, organisationName, TOKEN } from './participants.ts';
-import type { Recall, RecallLine } from './recall.ts';
 import type { ScenarioResult } from './scenario.ts';
 
 const INDENT = '  ';

@@ -3,11 +3,13 @@ import { join } from 'node:path';
 import v8 from 'node:v8';
 import { Argument, type Command, Option } from 'commander';
 import { publicKeyOf } from '#crypto';
-import type { NodeInfo, ParameterValue, ProposalState, ValidatorState } from '../../client/api.ts';
+import type { NodeInfo, NodeLiveness, ParameterValue, ProposalState, ValidatorState } from '../../client/api.ts';
 import { everyItem } from '../../client/reading/pages.ts';
+import { unreachableFault } from '../../client/rpc/node-faults.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
+import { compareText } from '../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { configText, LOG_LEVELS } from '../../node/home/config.ts';
 import { copyStateFile, readStateFile, stateFileOf } from '../../node/home/imported-state.ts';
@@ -18,17 +20,17 @@ import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { readTextBytes } from '../input/input-files.ts';
 import { nodesAt } from '../ledger/nodes.ts';
+import { configOf, ownRpcUrl } from '../network/directory.ts';
 import { createPrivateDirectory } from '../network/new-directory.ts';
 import { acquirePidFile, checkNotRunning, listeningText } from '../network/process.ts';
+import { readiness } from '../network/readiness.ts';
 import { prepareVaultValidator, signerFields, signerSteps, writeVaultValidator } from '../network/vault-validator.ts';
 import { paragraph } from '../output/help.ts';
 import { indentedText } from '../output/indented-text.ts';
-import { fieldTable, printable } from '../output/layout.ts';
+import { fieldTable, printable, table } from '../output/layout.ts';
 import type { Output } from '../output/output.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { registerBackup } from './backup.ts';
-import { registerHealth } from './node-health.ts';
-import { registerNodeMembers } from './node-members.ts';
 import { registerStandby } from './standby.ts';
 
 export function registerNode(program: Command): void {
@@ -279,5 +281,74 @@ async function verify(_options: unknown, command: Command): Promise<void> {
       hint:
         'move data/level to another place and start the node: it keeps its votes and fetches the blocks from its ' +
         'peers; without peers that have the blocks, restore a backup',
+    });
+}
+
+/** A node under load must not be taken for dead. */
+const ANSWER_MS = 10_000;
+
+/** The probe for containers and supervisors, with or without TLS. */
+function registerHealth(node: Command): void {
+  node
+    .command('health')
+    .description('exit with 0 if the node of --home is ready, and with 1 if not; needs no token or certificate')
+    .option('--live', 'exit with 0 if it answers at all')
+    .addHelpText('after', '\nExample:\n  quorate node health --home net/node0')
+    .action(({ live }: { readonly live?: true }, command: Command) => probe(live === true, contextOf(command)));
+}
+
+/** A probe sends no secret, and a certificate that has expired is no reason to restart a validator. */
+async function fetchUnverified(): Promise<typeof fetch> {
+  const { fetchWith } = await import('../auth/undici.ts');
+  return fetchWith({ rejectUnauthorized: false });
+}
+
+async function probe(isLiveEnough: boolean, { home, output }: Context): Promise<void> {
+  const config = configOf(home);
+  const url = ownRpcUrl(config);
+  const answer = await readiness(url, config.tls.certificate === null ? fetch : await fetchUnverified(), ANSWER_MS);
+  if (answer === null) throw new FaultError(unreachableFault(url, 'no answer', 'start the node, or read its log'));
+  const { reasons } = answer;
+  const ready = reasons.length === 0;
+  if (!ready && !isLiveEnough)
+    throw new FaultError({
+      code: 'NOT_READY',
+      message: reasons.join('; '),
+      hint: 'quorate doctor looks for the cause',
+    });
+  output.answer({ url, ready, reasons }, () => (ready ? 'ready' : `live, but not ready: ${reasons.join('; ')}`));
+}
+
+const COLUMNS = ['name', 'member', 'role', 'state', 'last seen', 'height', 'version', 'clock'];
+
+const rowOf = ({ name, member, role, state, lastSeen, height, version, clockAheadMs }: NodeLiveness): string[] => [
+  name,
+  member,
+  role,
+  state,
+  lastSeen?.replace(/\.\d+Z$/, 'Z') ?? 'never',
+  `${height ?? '-'}`,
+  version ?? '-',
+  clockAheadMs === null ? '-' : `${clockAheadMs > 0 ? '+' : ''}${clockAheadMs} ms`,
+];
+
+function registerNodeMembers(node: Command): void {
+  node
+    .command('members')
+    .description('show which of the registered nodes are alive, as a node sees them')
+    .addHelpText(
+      'after',
+      paragraph(
+        'A node is alive, suspect (it has missed a probe), failed, or has left (it was stopped cleanly). ' +
+          'The clock is that of its machine, compared with that of the node that you ask.',
+      ),
+    )
+    .addHelpText('after', '\nExample:\n  quorate node members --rpc http://127.0.0.1:7401')
+    .action(async (_options, command: Command) => {
+      const { rpc, output } = contextOf(command);
+      const nodes = unwrap(await everyItem(rpc, 'node_getMembers', {})).toSorted(
+        (a, b) => compareText(a.member, b.member) || compareText(a.name, b.name),
+      );
+      output.answer({ nodes }, () => table(COLUMNS, nodes.map(rowOf)));
     });
 }

@@ -5,12 +5,13 @@
 
 import { connect, type NetConnectOpts } from 'node:net';
 import { publicKeyOf } from '#crypto';
-import type { ChainStatus } from '../../client/api.ts';
+import type { ChainStatus, NodeInfo } from '../../client/api.ts';
 import { withoutPassword } from '../../client/rpc/node-url.ts';
 import { createRpc, type RpcOptions } from '../../client/rpc/rpc.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
+import type { Millis } from '../../ledger/types/ids.ts';
 import { checkPorts } from '../../node/composition/preflight.ts';
 import { type Config, signerAddressText } from '../../node/home/config.ts';
 import { tcpEndpoint } from '../../node/network/multiaddr.ts';
@@ -20,7 +21,6 @@ import { faultOf } from '../fault.ts';
 import { unlessDown } from '../ledger/nodes.ts';
 import { runningPid } from '../network/process.ts';
 import { type Readiness, readiness } from '../network/readiness.ts';
-import { compareClock, judgeClock, judgeLedgerTime } from './clocks.ts';
 import { atFault, type Finding, fine, runCheck, unknown, warning } from './finding.ts';
 import { examineStoppedKeys, examineValidators, type Keys } from './validators.ts';
 
@@ -216,4 +216,52 @@ function judgeNetwork(url: string, status: ChainStatus, genesis: Genesis): Findi
         'as "A lost quorum" in docs/recovery.md says',
     });
   return null;
+}
+
+const seconds = (ms: Millis): string => `${(ms / 1_000).toFixed(1)} s`;
+
+/** Judges the clock of this machine by what its running node has measured. */
+export function judgeClock({ clockAheadMs: ahead }: Pick<NodeInfo, 'clockAheadMs'>, driftMs: Millis): Finding[] {
+  if (ahead === null) return [];
+  return [judgeOffset(ahead, 'the other validators', driftMs)];
+}
+
+/** Judges the clock of this machine by the status of another node, requested at `began` and received at `ended`. */
+export function compareClock(
+  url: string,
+  status: Pick<ChainStatus, 'time' | 'now' | 'driftMs'>,
+  [began, ended]: readonly [Millis, Millis],
+): Finding {
+  const nodeNow = Date.parse(status.now);
+  // The next block is dated after the last one, so `now` does not show a clock that is behind the ledger.
+  const [ledgerAhead] = nodeNow === Date.parse(status.time) + 1 ? judgeLedgerTime(status, ended) : [];
+  // The node read its clock at some moment during the call, so only a time before or after the call shows a difference.
+  const ahead = nodeNow < began ? began - nodeNow : nodeNow > ended ? ended - nodeNow : 0;
+  return ledgerAhead ?? judgeOffset(ahead, url, status.driftMs);
+}
+
+function judgeOffset(aheadMs: Millis, others: string, driftMs: Millis): Finding {
+  if (Math.abs(aheadMs) <= driftMs) return fine('clock', `agrees with ${others}`);
+  return warning('clock', {
+    code: 'CLOCK_OFF',
+    message:
+      `this machine is ${seconds(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'} ${others}; ` +
+      `the network tolerates ${seconds(driftMs)}`,
+    hint: 'set the clock that is wrong, and run NTP on both',
+  });
+}
+
+/** Finds nothing unless the last block is further ahead of `now` than the clocks of two validators may differ. */
+function judgeLedgerTime({ time, driftMs }: Pick<ChainStatus, 'time' | 'driftMs'>, now: Millis): Finding[] {
+  const aheadMs = Date.parse(time) - now;
+  if (aheadMs <= 2 * driftMs) return [];
+  return [
+    warning('ledger time', {
+      code: 'LEDGER_TIME_AHEAD',
+      message:
+        `the last block is dated ${time}, ${seconds(aheadMs)} ahead of the clock: ` +
+        'the time of the ledger stands still until then, and nothing on it expires',
+      hint: 'set the clock if it is wrong; if it is right, see "A ledger whose time is ahead" in docs/recovery.md',
+    }),
+  ];
 }

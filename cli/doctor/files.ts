@@ -6,9 +6,16 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { publicKeyOf } from '#crypto';
+import { hasVaultAddress } from '../../client/vault/settings.ts';
+import { VaultKey } from '../../client/vault/transit.ts';
+import { Vault } from '../../client/vault/vault.ts';
+import { signMessage } from '../../client/wallet/message.ts';
+import { waitingAtMost } from '../../client/wallet/signing-key.ts';
+import { type VaultKeyReference, vaultKeyText } from '../../client/wallet/vault-reference.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import type { StateReader } from '../../ledger/state/overlay.ts';
+import { utf8 } from '../../ledger/types/bytes.ts';
 import type { Hash, PublicKey } from '../../ledger/types/ids.ts';
 import { dataGoneFault, foreignOwnedFiles, hasData, votesFault } from '../../node/composition/preflight.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
@@ -20,8 +27,7 @@ import { faultOf } from '../fault.ts';
 import type { Modules } from '../module-cli.ts';
 import { runningPid } from '../network/process.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
-import { atFault, type Finding, fine, runCheck, truncatedList, warning } from './finding.ts';
-import { examineVault } from './vault.ts';
+import { atFault, type Finding, fine, runCheck, truncatedList, unknown, warning } from './finding.ts';
 
 const WITHOUT_STAKING = warning('genesis', {
   code: 'GENESIS_WITHOUT_STAKING',
@@ -188,4 +194,28 @@ export function dataVolumePath(home: string, { storage }: Config): string {
   let path = resolve(home, storage.directory);
   while (!existsSync(path)) path = dirname(path);
   return path;
+}
+
+/**
+ * Checks whether the vault signs with the validator key that a home names. The user of a node should have no token, so
+ * only the home of a signer is at fault without a vault.
+ */
+async function examineVault(reference: VaultKeyReference, isSigner: boolean): Promise<Finding[]> {
+  const name = vaultKeyText(reference);
+  if (!isSigner && !hasVaultAddress(process.env))
+    return [unknown('vault', `${name} was not tried, as VAULT_ADDR is not set: check the home of the signer`)];
+  const warnings: Finding[] = [];
+  const finding = await runCheck('vault', async () => {
+    const vault = new Vault({ onWarning: fault => warnings.push(warning('vault', fault)) });
+    const key = new VaultKey(vault, reference);
+    try {
+      await key.check({ timeoutMs: 0 });
+      // A signed message is valid for nothing else.
+      await signMessage(waitingAtMost(key, { timeoutMs: 0 }), utf8('quorate doctor'));
+    } finally {
+      vault.close();
+    }
+    return fine('vault', `${vault.address} signs with ${name}`);
+  });
+  return [finding, ...warnings];
 }

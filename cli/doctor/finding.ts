@@ -1,4 +1,7 @@
-/** The result of one check of `quorate doctor`. */
+/** The result of one check of `quorate doctor`, and how modules add checks. */
+
+import type { Rpc } from '../../client/rpc/rpc.ts';
+import type { StateReader } from '../../ledger/state/overlay.ts';
 import type { Fault } from '../../ledger/types/errors.ts';
 import { faultOf } from '../fault.ts';
 
@@ -44,4 +47,18 @@ export async function runCheck(check: string, look: () => Promise<Finding>): Pro
   } catch (error) {
     return atFault(check, faultOf(error));
   }
+}
+
+export interface ExaminedHome {
+  readonly home: string;
+  /** Why the node last stopped by itself, unless it has started since. */
+  readonly lastFault: Fault | null;
+}
+
+/** How a module checks what it needs of a home, by what its ledger and other nodes say. */
+export interface Examination {
+  /** Gets the state of a stopped node, if that was loaded in time. It can be read only during the call. */
+  readState(state: StateReader): void;
+  /** `own` is the node of the home if that answers. `others` belong to its network. */
+  finish(own: Rpc | null, others: readonly Rpc[]): Promise<readonly Finding[]>;
 }

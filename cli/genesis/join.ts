@@ -3,26 +3,26 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { publicKeyOf } from '#crypto';
 import { type Genesis, genesisId } from '../../ledger/genesis/genesis.ts';
-import { FaultError } from '../../ledger/types/errors.ts';
+import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
 import { prepareChange } from '../../node/home/change-config.ts';
-import { type Config, loadConfig } from '../../node/home/config.ts';
+import { type Config, loadConfig, parseConfig } from '../../node/home/config.ts';
 import { loadGenesis, loadKeys } from '../../node/home/home.ts';
 import { readStateFile, STATE_FILE, stateFileOf } from '../../node/home/imported-state.ts';
 import { checkDirectoryOwner } from '../../node/home/owner.ts';
 import { replaceFile } from '../../node/home/replace-file.ts';
-import { endpointText } from '../../server/endpoint.ts';
+import { withoutKey } from '../../node/network/multiaddr.ts';
+import { type Endpoint, endpointText } from '../../server/endpoint.ts';
 import type { Context } from '../context.ts';
 import { configOf, homeWithData } from '../network/directory.ts';
 import { runningPid } from '../network/process.ts';
 import { indentedText } from '../output/indented-text.ts';
 import type { Output } from '../output/output.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
-import { peerOf } from './address.ts';
-import { type Card, cardId } from './card.ts';
+import { endpointOf, isLocal, peerOf } from './address.ts';
+import { type Card, type CardContent, cardId } from './card.ts';
 import { ownCardPath, readDraftCard } from './card-file.ts';
 import { checkAsCard, type GenesisFile, mentions, notAsCard, readGenesisFile, withCards } from './genesis-file.ts';
-import { isReachable, networkChanges } from './network-settings.ts';
 import { summaryOf, summaryText } from './summary.ts';
 
 export interface JoinOptions {
@@ -174,3 +174,39 @@ const noPeers = (path: string): FaultError =>
     hint: 'use the file that quorate genesis assemble has written, or give the address of a node with --peer',
     data: { path },
   });
+
+/** What a home's `[network]` settings lack, so that its node reaches the others and they reach it. */
+type NetworkChanges = {
+  listen?: string;
+  announce?: string;
+  /** To be added to those that are listed. */
+  peers?: readonly string[];
+};
+
+/** The address on a card may be that of a router, so the node listens on all its own addresses of that family. */
+function listenFor(card: CardContent): Endpoint {
+  const endpoint = endpointOf(card);
+  const isIPv6 = /^\/(ip6|dns6)\//.test(card.address);
+  if (endpoint.host === 'localhost') return { host: isIPv6 ? '::1' : '127.0.0.1', port: endpoint.port };
+  return isLocal(endpoint) ? endpoint : { host: isIPv6 ? '::' : '0.0.0.0', port: endpoint.port };
+}
+
+/** Changes only settings that have their defaults, and removes no peer: all else is the operator's choice. */
+function networkChanges(current: Config['network'], card: CardContent, peers: readonly string[]): NetworkChanges {
+  const changes: NetworkChanges = {};
+  const listen = endpointText(listenFor(card));
+  const initial = endpointText(unwrap(parseConfig('', {})).network.listen);
+  if (endpointText(current.listen) === initial && listen !== initial) changes.listen = listen;
+  const announced = endpointOf(card);
+  if (current.announce === null && !isLocal(announced)) changes.announce = endpointText(announced);
+  const isListed = (peer: string): boolean => current.peers.includes(peer) || current.peers.includes(withoutKey(peer));
+  const missing = [...new Set(peers)].filter(peer => !isListed(peer));
+  if (missing.length > 0) changes.peers = missing;
+  return changes;
+}
+
+/** Whether a connection to the address on the card can arrive at `listen` without a proxy or a mapped port. */
+function isReachable(listen: Endpoint, card: CardContent): boolean {
+  const endpoint = endpointOf(card);
+  return listen.port === endpoint.port && (isLocal(endpoint) || !isLocal(listen));
+}

@@ -1,9 +1,12 @@
-/** Reads a directory that `network create` made: its nodes, in order, and their addresses. */
+/** Reads a directory that `network create` made: its nodes, in order, with their addresses and their genesis. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { FaultError } from '../../ledger/types/errors.ts';
+import { sha256Hex } from '#crypto';
+import { parseGenesis } from '../../ledger/genesis/file.ts';
+import { genesisId } from '../../ledger/genesis/genesis.ts';
+import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
-import { listDirectory } from '../input/input-files.ts';
+import { listDirectory, readTextBytes } from '../input/input-files.ts';
 
 export interface NodeDirectory {
   readonly name: string;
@@ -65,4 +68,41 @@ export function ownRpcUrl({ rpc, tls }: Config): string {
   // A node that listens on all addresses can be reached through loopback.
   const ownHost = host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '::1' : host;
   return `${tls.certificate === null ? 'http' : 'https'}://${ownHost.includes(':') ? `[${ownHost}]` : ownHost}:${port}`;
+}
+
+const pathOf = ({ home }: NodeDirectory): string => join(home, 'genesis.json');
+
+/** Parses each content once, as that takes seconds with many accounts. The function throws the faults of the file. */
+export function genesisIdReader(): (node: NodeDirectory) => string {
+  const ids = new Map<string, string>();
+  return node => {
+    const bytes = readTextBytes(pathOf(node));
+    return ids.getOrInsertComputed(sha256Hex(bytes), () => genesisId(unwrap(parseGenesis(bytes))));
+  };
+}
+
+/**
+ * Throws GENESIS_DIFFERS if two nodes have the genesis of different networks: they would wait for each other for ever.
+ * Ignores a genesis that is missing or invalid, because the node reports that itself.
+ */
+export function checkSameGenesis(nodes: readonly NodeDirectory[]): void {
+  const files = nodes.map(pathOf).filter(path => existsSync(path));
+  // The usual case, which needs no parsing.
+  if (new Set(files.map(file => sha256Hex(readTextBytes(file)))).size < 2) return;
+  const genesisIdOf = genesisIdReader();
+  const known = nodes.flatMap(node => {
+    try {
+      return [{ node, id: genesisIdOf(node) }];
+    } catch {
+      return [];
+    }
+  });
+  const other = known.find(copy => copy.id !== known[0]!.id);
+  if (other === undefined) return;
+  const [path, otherPath] = [known[0]!.node, other.node].map(pathOf);
+  throw new FaultError({
+    code: 'GENESIS_DIFFERS',
+    message: `${path} and ${otherPath} are of different networks: ${known[0]!.id} and ${other.id}`,
+    hint: 'copy the right one to all nodes',
+  });
 }

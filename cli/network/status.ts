@@ -3,8 +3,7 @@ import { createRpc } from '../../client/rpc/rpc.ts';
 import type { Credentials } from '../auth/credentials.ts';
 import { type OwnNode, ownNode } from '../auth/own-node.ts';
 import { faultOf } from '../fault.ts';
-import { configOf, type NodeDirectory, nodeDirectories } from './directory.ts';
-import { genesisIdReader } from './genesis-ids.ts';
+import { configOf, genesisIdReader, type NodeDirectory, nodeDirectories } from './directory.ts';
 import { runningPid } from './process.ts';
 import { readiness } from './readiness.ts';
 

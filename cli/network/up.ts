@@ -7,8 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { objectOf, tryParseJson } from '../../client/rpc/untrusted-json.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type OwnNode, ownNode } from '../auth/own-node.ts';
-import { configOf, type NodeDirectory, type NodeHome, nodeDirectories } from './directory.ts';
-import { checkSameGenesis } from './genesis-ids.ts';
+import { checkSameGenesis, configOf, type NodeDirectory, type NodeHome, nodeDirectories } from './directory.ts';
 import { listeningText, logPath, runningPid, spawnNode } from './process.ts';
 import { readiness } from './readiness.ts';
 

@@ -3,6 +3,7 @@
  * with their type, times in UTC. Output with --json keeps the values of the ledger.
  */
 
+import type { ReceiptEvent } from '../../client/api.ts';
 import { formatAmount } from '../../client/text/amount.ts';
 import { concernsMeaning, meaningOf } from '../../client/text/meanings.ts';
 import { decodePrintable } from '../../client/text/printable-text.ts';
@@ -15,8 +16,8 @@ import { decode } from '../../ledger/types/codec.ts';
 import { isPublicKey } from '../../ledger/types/ids.ts';
 import type { Operation } from '../../ledger/types/transaction.ts';
 import type { Context } from '../context.ts';
-import type { Modules } from '../module-cli.ts';
-import { type Fields, moduleOf } from '../module-cli.ts';
+import { type Fields, type Modules, moduleOf } from '../module-cli.ts';
+import { pairsText } from './layout.ts';
 import { type UnitOf, unitsOfNode } from './units.ts';
 
 /** What is needed to show values. */
@@ -98,4 +99,14 @@ async function amountText(units: string, fields: Fields, kind: string, unitOf: U
   const isKnown = typeof token === 'string' || kind.startsWith('staking.');
   const unit = isKnown ? await unitOf(typeof token === 'string' ? token : null, ledger) : null;
   return unit === null ? `${units} base units` : `${formatAmount(BigInt(units), unit.decimals)} ${unit.symbol}`;
+}
+
+/**
+ * Describes an event: briefly if it increased (`sign` 1) or decreased (`sign` -1) the account's balance, and in full
+ * otherwise (`sign` 0).
+ */
+export function eventDescription(event: ReceiptEvent, sign: number, modules: Modules): string {
+  const { kind, attributes } = event;
+  const { amount, ...others } = attributes;
+  return moduleOf(modules, kind)?.eventText?.(event, sign) ?? `${kind} ${pairsText(sign === 0 ? attributes : others)}`;
 }

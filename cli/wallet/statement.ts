@@ -1,12 +1,13 @@
-/** Creates the statement of an account: opening balance, movements and closing balance, as far as a node knows them. */
+/** `wallet statement`: opening balance, movements and closing balance of an account, as far as a node knows them. */
 
-import type { OptionValues } from 'commander';
+import type { Command, OptionValues } from 'commander';
 import type { HistoryItem, ReceiptEvent } from '../../client/api.ts';
 import { readAccount } from '../../client/reading/account-stream.ts';
 import { balanceDirection, holdingDirection } from '../../client/reading/balance-change.ts';
 import { firstItems, joinPages } from '../../client/reading/pages.ts';
 import { fetchEntry } from '../../client/reading/state-reader.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
+import { formatAmount } from '../../client/text/amount.ts';
 import { fromBase64 } from '../../client/transactions/transaction-file.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
@@ -16,13 +17,17 @@ import { checkRulesKnown } from '../../ledger/system/validators/rules.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { FaultError, ok, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
-import type { Context } from '../context.ts';
+import { type Context, contextOf, modulesOf } from '../context.ts';
 import { usageError } from '../fault.ts';
-import { parseTimeOption } from '../input/parse.ts';
-import type { Period } from '../input/period.ts';
+import { csvOf } from '../input/csv.ts';
+import { parseTimeOption, parseTokenSymbol } from '../input/parse.ts';
+import { type Period, withPeriodOptions } from '../input/period.ts';
 import { withNames } from '../ledger/idempotency.ts';
-import { displayOf, toDisplayValue } from '../output/display-values.ts';
-import { eventDescription } from '../output/event-text.ts';
+import { selectSynced } from '../ledger/nodes.ts';
+import { setAsideLabel } from '../module-cli.ts';
+import { displayOf, eventDescription, toDisplayValue, toJsonValue } from '../output/display-values.ts';
+import { printable, table } from '../output/layout.ts';
+import { readAccountNames, resolveAddress } from './store.ts';
 
 /** A change of the balance, and the balance after it, in base units. */
 interface Movement {
@@ -276,4 +281,72 @@ const hasLine = (account: Address, event: ReceiptEvent): boolean =>
 function counterpartyOf(account: Address, { attributes }: ReceiptEvent): string {
   const { from, to, validator } = attributes;
   return (from === account ? to : from) ?? (validator === undefined ? '' : publicKeyText(validator as PublicKey));
+}
+
+interface Options extends Period {
+  readonly token?: string;
+  readonly csv?: true;
+}
+
+export function registerWalletStatement(wallet: Command): void {
+  const statementCommand = withPeriodOptions(
+    wallet
+      .command('statement <name-or-address>')
+      .description('print an account statement: opening balance, payments and closing balance, oldest first'),
+  )
+    .option('--token <symbol>', 'only this token', parseTokenSymbol)
+    .option('--csv', 'CSV output');
+  for (const option of modulesOf(wallet).clis.flatMap(module => module.statement?.options() ?? []))
+    statementCommand.addOption(option);
+  statementCommand
+    .addHelpText(
+      'after',
+      '\nDates are days in UTC; --until ends before the day begins.\n\nExample:\n' +
+        '  quorate wallet statement treasury --since 2026-03-01 --until 2026-04-01 --csv > march.csv',
+    )
+    .action(async (owner: string, options: Options, command: Command) => {
+      const context = await selectSynced(contextOf(command));
+      const { home, output } = context;
+      const address = resolveAddress(context, owner);
+      const statement = await statementOf(context, address, options);
+      if (!statement.complete)
+        output.note(
+          `note: the statement begins at ${printable(statement.since)}: ` +
+            'this node has no earlier history, but others may',
+        );
+      output.answer(toJsonValue({ address, ...statement }), () => {
+        const rows = rowsOf(statement, setAsideLabel(context.modules));
+        if (options.csv) return csvOf([HEAD, ...rows]);
+        return table(HEAD, rows, { accountNames: readAccountNames(home) });
+      });
+    });
+}
+
+const HEAD = ['time', 'amount', 'token', 'balance', 'what', 'counterparty', 'reference', 'transaction'];
+
+/** Formats a statement as rows, including the opening and the closing balance of each token. */
+function rowsOf({ since, until, tokens, movements }: Statement, asideLabel: string): string[][] {
+  const decimals = new Map(tokens.map(token => [token.token, token.decimals]));
+  const text = (amount: bigint, token: string): string =>
+    (amount < 0n ? '-' : '') + formatAmount(amount < 0n ? -amount : amount, decimals.get(token)!);
+  const balanceRows = (at: 'opening' | 'closing', time: string) =>
+    tokens.flatMap(({ token, [at]: balance, setAside, staked }) => [
+      [time, '', token, text(balance, token), `${at} balance`, '', '', ''],
+      ...(setAside[at] === 0n ? [] : [[time, '', token, text(setAside[at], token), asideLabel, '', '', '']]),
+      ...(staked[at] === 0n ? [] : [[time, '', token, text(staked[at], token), 'staked', '', '', '']]),
+    ]);
+  return [
+    ...balanceRows('opening', since),
+    ...movements.map(({ time, amount, token, balance, what, counterparty, reference, transaction }) => [
+      time,
+      text(amount, token),
+      token,
+      text(balance, token),
+      what,
+      counterparty,
+      reference,
+      transaction,
+    ]),
+    ...balanceRows('closing', until),
+  ];
 }

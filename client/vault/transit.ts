@@ -1,12 +1,14 @@
-/** Ed25519 keys in the transit engine of a vault, which signs with them and never gives them out. */
+/** Ed25519 keys in the transit engine of a vault, which signs with them and never gives them out, and their wallets. */
 import { verify } from '#crypto';
-import { parsePublicKey, publicKeyText } from '../../ledger/crypto/keys.ts';
+import { accountAddress, parsePublicKey, publicKeyText } from '../../ledger/crypto/keys.ts';
+import type { Address } from '../../ledger/types/address.ts';
 import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
-import { type Fault, FaultError } from '../../ledger/types/errors.ts';
+import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { objectOf } from '../rpc/untrusted-json.ts';
 import { fromBase64, toBase64 } from '../transactions/transaction-file.ts';
-import type { ExternalKey, Waiting } from '../wallet/signing-key.ts';
+import { formatVaultKeyFile, parseKeyFile } from '../wallet/key-file.ts';
+import type { ExternalKey, Signatory, Waiting } from '../wallet/signing-key.ts';
 import {
   parseVaultKeyName,
   type VaultKeyName,
@@ -186,3 +188,33 @@ const badAnswer = (reason: string): FaultError =>
     message: `the answer of the vault cannot be used: ${reason}`,
     hint: 'check that VAULT_ADDR is that of a vault, with the right one of https:// and http://, and the name of the key',
   });
+
+export interface VaultWallet extends Signatory<VaultKey> {
+  readonly publicKey: PublicKey;
+}
+
+/** `address` is the account that the key signs for; the account of this key alone by default. */
+export const vaultWallet = (key: VaultKey, address: Address = accountAddress(1, [key.publicKey])): VaultWallet => ({
+  address,
+  publicKey: key.publicKey,
+  key,
+});
+
+/** Returns the text of the wallet's key file, which has no secret. It pins the version and the public key. */
+export const vaultKeyFile = ({ address, key }: VaultWallet): string => formatVaultKeyFile(address, key.reference);
+
+/**
+ * Returns the wallet of a key file, without asking the vault. Returns the fault KEY_FILE_VERSION, KEY_FILE_DAMAGED or
+ * KEY_NOT_IN_VAULT if it cannot.
+ */
+export function openVaultKeyFile(vault: Vault, contents: string): Result<VaultWallet, Fault> {
+  const head = parseKeyFile(contents);
+  if (!head.ok) return head;
+  const { address, vaultKey } = head.value;
+  if (vaultKey !== undefined) return ok(vaultWallet(new VaultKey(vault, vaultKey), address));
+  return err({
+    code: 'KEY_NOT_IN_VAULT',
+    message: `the key file of ${address} has the key itself`,
+    hint: 'open it with decryptKeys and its passphrase',
+  });
+}

@@ -1,9 +1,15 @@
 import { buffer } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
 import { decodeText } from '../../../client/text/decode-text.ts';
-import { createVaultKey, findVaultKey, keyMissing, type VaultKey } from '../../../client/vault/transit.ts';
+import {
+  createVaultKey,
+  findVaultKey,
+  keyMissing,
+  type VaultKey,
+  vaultKeyFile,
+  vaultWallet,
+} from '../../../client/vault/transit.ts';
 import type { Vault } from '../../../client/vault/vault.ts';
-import { vaultKeyFile, vaultWallet } from '../../../client/vault/wallet.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
 import type { KeyFileHead } from '../../../client/wallet/key-file.ts';
 import { generateMnemonic } from '../../../client/wallet/mnemonic.ts';
@@ -11,7 +17,7 @@ import { vaultKeyText } from '../../../client/wallet/vault-reference.ts';
 import { type WalletOptions, walletFromMnemonic, walletFromSecret } from '../../../client/wallet/wallet.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { KeyType } from '../../../ledger/crypto/port.ts';
-import type { Address } from '../../../ledger/types/address.ts';
+import { type Address, isAddress } from '../../../ledger/types/address.ts';
 import { fromHex, toHex } from '../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import { type Context, contextOf } from '../../context.ts';
@@ -19,7 +25,6 @@ import { usageError } from '../../fault.ts';
 import { parseAddress } from '../../input/parse.ts';
 import { paragraph } from '../../output/help.ts';
 import { fieldTable, table } from '../../output/layout.ts';
-import { KEY_TYPES, parseWalletBackup } from '../backup.ts';
 import {
   newPassphrase,
   PASSPHRASE_OPTION,
@@ -27,6 +32,7 @@ import {
   passphraseSource,
   promptHidden,
 } from '../passphrase.ts';
+import { registerWalletStatement } from '../statement.ts';
 import {
   checkNameFree,
   openWallet,
@@ -42,7 +48,6 @@ import { vaultOf } from '../vault.ts';
 import { registerWalletBalance, registerWalletProof } from './balance.ts';
 import { registerWalletHistory } from './history.ts';
 import { registerWalletMessages } from './message.ts';
-import { registerWalletStatement } from './statement.ts';
 
 const TYPE_DEFAULT: KeyType = 'ed25519';
 
@@ -242,4 +247,40 @@ async function exportWallet(name: string, options: PassphraseOptions, command: C
       ? { address, type: key.type, path: origin.path, mnemonic: origin.words }
       : { address, type: key.type, secretKey: toHex(key.secret) };
   output.answer(shown, () => fieldTable(Object.entries(shown)));
+}
+
+const KEY_TYPES: readonly KeyType[] = ['ed25519', 'p256', 'secp256k1'];
+
+interface WalletBackup {
+  readonly words: string;
+  /** Set if the text contains one; `words` then has no meaning. */
+  readonly secretKey?: string;
+  readonly type?: KeyType;
+  readonly path?: string;
+  readonly address?: Address;
+}
+
+/**
+ * Parses a backup of a wallet: words or a secret key alone, or the complete output of `wallet create` or `wallet
+ * export`, with or without --json. Takes whatever is no other part as the words; the caller has to check them.
+ */
+export function parseWalletBackup(text: string): WalletBackup {
+  const { words, mnemonic, secretKey, type, publicKey, path, address } = fieldsIn(text);
+  const keyType = KEY_TYPES.find(keyType => keyType === type || publicKey?.startsWith(`${keyType}:`));
+  return {
+    // Skip a heading above the words.
+    words: words ?? mnemonic ?? text.replace(/^[\s\S]*:\s*\n/, ''),
+    ...(secretKey === undefined ? {} : { secretKey }),
+    ...(keyType === undefined ? {} : { type: keyType }),
+    // These field names are also words of the word list, but no such word has a value like this.
+    ...(path?.startsWith('m/') ? { path } : {}),
+    ...(address !== undefined && isAddress(address) ? { address } : {}),
+  };
+}
+
+function fieldsIn(text: string): Readonly<Record<string, string>> {
+  const pairs = text.trimStart().startsWith('{')
+    ? text.matchAll(/"(\w+)": *"([^"\\]*)"/g)
+    : text.matchAll(/^(\w+) {2,}(\S.*?)\s*$/gm);
+  return Object.fromEntries([...pairs].map(([, name, value]) => [name, value]));
 }

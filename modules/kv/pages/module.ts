@@ -1,9 +1,64 @@
-import { isEmptyList, type ModulePages, memberLink, renderResult } from '../../../explorer/module.ts';
+import { encodeName, NAME_LENGTH_MAX } from '../../../client/idempotency/name.ts';
+import {
+  fetchAccounts,
+  isEmptyList,
+  itemsOf,
+  type ModulePages,
+  type ModuleSearch,
+  memberLink,
+  notFound,
+  type RpcCall,
+  renderResult,
+  type Search,
+} from '../../../explorer/module.ts';
+import { idempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
+import { isKey } from '../../../ledger/system/kv/key-value.ts';
 import { key, keyProof } from './key.ts';
 import { keys } from './keys.ts';
-import { folderLink, keyLink } from './links.ts';
+import { folderLink, folderUrl, keyLink, keyUrl } from './links.ts';
 import { operations } from './operations.ts';
-import { search } from './search.ts';
+
+/** Each account takes one call. Payments of other accounts can only be found by their full key. */
+const PAYERS_MAX = 50;
+
+/** Keys, and actions with a reference, such as a payment with an invoice number. */
+const findKeys: Search = async (call, name, onGivenUp) => {
+  const encoded = isKey(name) ? name : encodeName(name, NAME_LENGTH_MAX);
+  if (encoded === null) return [];
+  if (encoded === name && name.endsWith('/')) return findFolders(call, name, onGivenUp);
+  const own = (await fetchAccounts(call)).slice(0, PAYERS_MAX).map(({ address }) => idempotencyKey(address, encoded));
+  const all = encoded === name ? [name, ...own] : own;
+  const exists = await Promise.all(all.map(key => hasOrHadValue(call, key)));
+  return all
+    .filter((_, i) => exists[i])
+    .map(key => ({ to: keyUrl(key), name: key, about: key === name ? 'a key' : 'an action with this reference' }));
+};
+
+/** Whether a key has a value, or had one. */
+async function hasOrHadValue(call: RpcCall, key: string): Promise<boolean> {
+  const [current, history] = await Promise.all([call('kv_get', { key }), call('kv_getHistory', { key, limit: 1 })]);
+  return current.ok || itemsOf(history).length > 0;
+}
+
+const findFolders: Search = async (call, name) => {
+  const path = name.endsWith('/') ? name : `${name}/`;
+  const page = isKey(path) ? await call('kv_list', { prefix: path, limit: 1 }) : null;
+  const hasKeys = page?.ok && !isEmptyList(page.value);
+  return hasKeys ? [{ to: folderUrl(path), name: path, about: 'keys that begin with this' }] : [];
+};
+
+const search: ModuleSearch = {
+  searchers: [{ rank: 80, words: /^(key|payment)$/, exact: findKeys, similar: findFolders }],
+  finds: { rank: 80, text: 'a key' },
+  async explainMiss(call, text) {
+    if ((await fetchAccounts(call)).length <= PAYERS_MAX) return null;
+    return notFound(
+      `nothing matches “${text}”, but only the payments of ${PAYERS_MAX} accounts were searched`,
+      'to find the payment of another account by its reference, search for ADDRESS/once/REFERENCE, ' +
+        'with the address of the payer',
+    );
+  },
+};
 
 export const kvPages: ModulePages = {
   routes: { '/keys': keys, '/key': key, '/key/proof': keyProof },

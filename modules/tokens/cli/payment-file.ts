@@ -25,9 +25,8 @@ import { transfer } from '../../../ledger/system/tokens/transfer.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Fault, FaultError, ok, unwrap } from '../../../ledger/types/errors.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
-import { findPaid, findRepeated } from './earlier-payments.ts';
+import { findPaid, findRepeated, plainNumber } from './earlier-payments.ts';
 import { inactivePayees } from './payees.ts';
-import { plainNumber } from './payment-names.ts';
 
 export interface Payment {
   /** Line in the file, from 1. */

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { CHAPTERS, MISTAKE } from '../../../app/demo/chapters.ts';
-import { checkDemoDirectory, removeEarlier, writeMarker } from '../../../app/demo/directory.ts';
+import { checkDemoDirectory, removeEarlier, writeMarker } from '../../../app/demo/network.ts';
 import { ORGANISATIONS } from '../../../app/demo/participants.ts';
 import { choosePorts } from '../../../cli/network/ports.ts';
 import { createSupplyLedger, split } from '../../modules/supply/rules/harness.ts';

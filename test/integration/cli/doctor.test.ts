@@ -4,8 +4,14 @@ import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { ownNode } from '../../../cli/auth/own-node.ts';
-import { compareClock, judgeClock } from '../../../cli/doctor/clocks.ts';
-import { compareWithNode, examinePeers, examineSigner, judgeHealth } from '../../../cli/doctor/connections.ts';
+import {
+  compareClock,
+  compareWithNode,
+  examinePeers,
+  examineSigner,
+  judgeClock,
+  judgeHealth,
+} from '../../../cli/doctor/connections.ts';
 import { judgeDisk, judgeEncryption, judgeOpenFileLimit } from '../../../cli/doctor/machine.ts';
 import { judgeConnected, judgeVote } from '../../../cli/doctor/validators.ts';
 import type { StakedValidator } from '../../../client/api.ts';

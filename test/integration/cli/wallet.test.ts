@@ -2,7 +2,7 @@ import fs, { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from '
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { parseWalletBackup } from '../../../cli/wallet/backup.ts';
+import { parseWalletBackup } from '../../../cli/wallet/commands/wallet.ts';
 import { saveWallet } from '../../../cli/wallet/store.ts';
 import { walletPath } from '../../../client/wallet/derivation.ts';
 import { walletFromMnemonic, walletFromSecret } from '../../../client/wallet/wallet.ts';

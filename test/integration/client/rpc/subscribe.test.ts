@@ -4,7 +4,7 @@ import { rpcClient } from '../../../../app/client.ts';
 import type { Topics } from '../../../../client/api.ts';
 import { type SubscribeOptions, type SubscriptionItem, subscribe } from '../../../../client/rpc/subscribe.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
-import { keysTopic } from '../../../../modules/kv/api/topic.ts';
+import { keysTopic } from '../../../../modules/kv/api/index.ts';
 import { followKeys } from '../../../../modules/kv/client/key-stream.ts';
 import { LONG } from '../../../support/long.ts';
 import { holdTimeouts } from '../../../support/timers.ts';

@@ -10,7 +10,7 @@ import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
-import { keysTopic } from '../../../../modules/kv/api/topic.ts';
+import { keysTopic } from '../../../../modules/kv/api/index.ts';
 import { followKeys } from '../../../../modules/kv/client/key-stream.ts';
 import { startTestNetwork } from '../../../e2e/network.ts';
 

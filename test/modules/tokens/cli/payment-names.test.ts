@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { groupOf, looksAlike } from '../../../../modules/tokens/cli/payment-names.ts';
+import { groupOf, looksAlike } from '../../../../modules/tokens/cli/earlier-payments.ts';
 
 it.each([
   ['0012', '12'],
