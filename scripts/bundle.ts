@@ -7,7 +7,7 @@ import { existsSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import { bundleMachine } from '../modules/evm/machine/version-6/bundle.ts';
+import { type BundlePart, MODULE_PARTS } from '../app/parts.ts';
 import { bundleScripts } from './bundle-pages.ts';
 import { ROOT } from './manifest.ts';
 
@@ -62,20 +62,17 @@ async function bundleEntry(entry: string, dir: string): Promise<string[]> {
   return output.flatMap(file => (file.type === 'chunk' ? file.moduleIds : []));
 }
 
-async function bundleExplorer(): Promise<{ file: string; code: string; moduleIds: readonly string[] }> {
+async function bundleExplorer(): ReturnType<BundlePart> {
   const { scripts, moduleIds } = await bundleScripts();
   return { file: 'explorer.json', code: JSON.stringify(scripts), moduleIds };
 }
-
-/** The files that the program reads instead of importing them. */
-const PARTS = [bundleMachine, bundleExplorer];
 
 /** Writes the bundle into `dir`. Returns the folders of the libraries in it. */
 export async function bundle(dir: string): Promise<string[]> {
   const began = new Date();
   const bundled: string[] = [];
   for (const entry of ENTRIES) bundled.push(...(await bundleEntry(entry, dir)));
-  for (const bundlePart of PARTS) {
+  for (const bundlePart of [...MODULE_PARTS, bundleExplorer]) {
     const { file, code, moduleIds } = await bundlePart();
     writeFileSync(join(dir, file), code);
     bundled.push(...moduleIds);

@@ -48,5 +48,14 @@ export function packageIn(work: string) {
     npm(app, 'install', '--prefix', app, ...offline, join(checkout, `quorate-client-${version}.tgz`));
   }
 
-  return { installClient, app, checkout, installed: join(app, 'node_modules', 'quorate'), tarball, offline, install };
+  return {
+    copyCheckout,
+    installClient,
+    app,
+    checkout,
+    installed: join(app, 'node_modules', 'quorate'),
+    tarball,
+    offline,
+    install,
+  };
 }

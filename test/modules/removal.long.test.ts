@@ -1,52 +1,53 @@
-/** A feature is one folder: without it, those that use it, and their lines in the lists, the rest still type-checks. */
-import { cpSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+/** A feature is one folder: without it, those that use it, and their lines in app/, the package still builds. */
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { runNode } from '../e2e/documented-code.ts';
+import { npm, packageIn } from '../e2e/installed-package.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-
-const ROOT = join(import.meta.dirname, '../..');
-const SOURCES = 'cli client consensus explorer gateways generate ledger modules node scripts'.split(' ');
-const LISTS = [
-  ...globSync('modules/*.ts', { cwd: ROOT }),
-  'app/index.ts',
-  'app/main.ts',
-  'cli/auth/commands.ts',
-  'scripts/bundle.ts',
-];
 
 /** Removes the lines that import from the folders, and the imported names from the list. */
 function withoutLines(list: string, folders: readonly string[]): string {
-  const names = folders.map(folder => folder.split('/').at(-1)!.replace('.ts', '')).join('|');
-  const lines = new RegExp(`^(import|export) \\{([^}]*)\\} from '[./\\w]*/(?:${names})[/.].*\\n`, 'gm');
-  const loads = new RegExp(`^.*\\bimport\\('[./\\w]*/(?:${names})[/.].*\\n`, 'gm');
+  const names = folders.map(folder => folder.split('/').at(-1)!).join('|');
+  const lines = new RegExp(`^(import|export) \\{([^}]*)\\} from '[./\\w]*/(?:${names})/.*\\n`, 'gm');
+  const loads = new RegExp(`^.*\\bimport\\('[./\\w]*/(?:${names})/.*\\n`, 'gm');
   const imported = [...list.matchAll(lines)].flatMap(([, how, which]) =>
     how === 'import' ? which!.match(/\w+/g)! : [],
   );
   return imported.reduce(
-    (text, name) => text.replace(new RegExp(`\\b${name}(,|(?=\\]))`), ''),
+    (text, name) => text.replace(new RegExp(`(\\.\\.\\.|\\w+: )?\\b${name}\\b,?`), ''),
     list.replace(lines, '').replace(loads, ''),
   );
 }
 
-const DEMO = ['cli/demo', 'app/demo/command.ts'];
-const EVM = ['modules/evm', 'modules/sources', 'generate/outputs/contracts.ts', 'gateways/http', ...DEMO];
+const modules = (...names: readonly string[]) => names.map(name => `modules/${name}`);
+/** The demo shows supply, collections, evm and sources. */
+const SOURCES = [...modules('sources'), 'app/demo'];
+const EVM = [...SOURCES, ...modules('evm'), 'generate/outputs/contracts.ts'];
 
 test.each([
-  ['coordination', ['modules/coordination']],
+  ['coordination', modules('coordination')],
+  ['commit', modules('commit')],
+  ['deals', modules('deals', 'commit')],
+  ['installed', modules('installed')],
+  ['kv', modules('kv', 'installed')],
+  ['sources', SOURCES],
   ['evm', EVM],
-  ['commit', ['modules/commit']],
-  ['deals', ['modules/deals', 'modules/commit']],
-])('the sources do without %s', (_, removed) => {
-  const copy = temporaryDirectory();
-  for (const path of [...SOURCES, 'package.json', 'tsconfig.json'])
-    cpSync(join(ROOT, path), join(copy, path), { recursive: true });
-  symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
-  for (const path of removed) rmSync(join(copy, path), { recursive: true });
-  for (const list of LISTS)
-    writeFileSync(join(copy, list), withoutLines(readFileSync(join(ROOT, list), 'utf8'), removed));
-  runNode(copy, ['node_modules/typescript/bin/tsc']);
-  // Nor does anything need the types of the module's RPC methods.
-  runNode(copy, ['generate/main.ts', 'api-types']);
-  runNode(copy, ['node_modules/typescript/bin/tsc']);
+  ['collections', [...EVM, ...modules('installed', 'collections')]],
+  ['supply', [...EVM, ...modules('installed', 'supply')]],
+])('the package builds without %s', (_, removed) => {
+  const { checkout, copyCheckout } = packageIn(temporaryDirectory());
+  copyCheckout();
+  const rewrite = (path: string, change: (text: string) => string) =>
+    writeFileSync(join(checkout, path), change(readFileSync(join(checkout, path), 'utf8')));
+  for (const path of ['test', ...removed]) rmSync(join(checkout, path), { recursive: true });
+  for (const config of globSync('vitest*', { cwd: checkout })) rmSync(join(checkout, config));
+  for (const list of globSync('app/*.ts', { cwd: checkout })) rewrite(list, text => withoutLines(text, removed));
+  // The entries that applications import.
+  rewrite('package.json', text => text.replace(new RegExp(`^.*"\\./lib/(${removed.join('|')})/.*\\n`, 'gm'), ''));
+
+  runNode(checkout, ['generate/main.ts', 'api-types', 'declared']);
+  npm(checkout, 'run', 'types');
+  npm(checkout, 'run', 'build');
+  expect(runNode(checkout, ['dist/cli/quorate.js', '--help'])).toMatch(/^ {2}network\b/m);
 });
