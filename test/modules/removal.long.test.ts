@@ -1,5 +1,5 @@
 /** A feature is one folder: without it, those that use it, and their lines in app/, the package still builds. */
-import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runNode } from '../e2e/documented-code.ts';

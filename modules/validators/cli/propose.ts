@@ -37,7 +37,7 @@ import type { Hash } from '../../../ledger/types/ids.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { TOTAL_POWER_MAX } from '../../../ledger/types/validator.ts';
-import { parseValues } from './parameter-values.ts';
+import { parseValues } from './parameters.ts';
 import { followChange, type Proposed } from './readiness.ts';
 import { ANYWAY_OPTION, reviewChange } from './review.ts';
 

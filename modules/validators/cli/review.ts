@@ -2,7 +2,7 @@ import { isChecked, type SigningContext } from '../../../cli/module.ts';
 import { reviewEngineChange } from './engine-check.ts';
 import { installationsOf, installationsText } from './installations.ts';
 import { checkKeyInUse } from './key-check.ts';
-import { reviewParameterChange } from './parameter-check.ts';
+import { reviewParameterChange } from './parameters.ts';
 import { type Proposed, reviewReadiness } from './readiness.ts';
 
 export const ANYWAY_OPTION = ['--anyway', 'continue even if the change looks like a mistake'] as const;
