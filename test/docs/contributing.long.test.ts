@@ -32,8 +32,8 @@ test('the example of a module compiles, passes its test, and is in the reference
       join(copy, path),
       `import { ${name} } from '${from}';\n${read(path).replace(/,?\s*\];/, `, ${name}];`)}`,
     );
-  list('app/rules.ts', 'notes', './notes/rules/module.ts');
-  list('app/api.ts', 'notesApi', './notes/api.ts');
+  list('app/rules.ts', 'notes', '../modules/notes/rules/module.ts');
+  list('app/api.ts', 'notesApi', '../modules/notes/api.ts');
 
   runNode(copy, ['generate/main.ts']);
   runNode(copy, ['node_modules/typescript/bin/tsc', '--project', 'tsconfig.shipped.json', '--preserveSymlinks']);
