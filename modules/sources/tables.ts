@@ -1,8 +1,8 @@
 /** A node decodes these rows: blocks do not tell the code of a contract, nor where a proxy leads. */
 import type { Decoded } from '../../client/api.ts';
 import { type AskNode, PLACE, type Recorded, type Table, table } from '../../client/module-tables.ts';
-import { ok, unwrap } from '../../ledger/types/errors.ts';
-import { type Answers, type Ask, askAll, callsIn, type Question, valuesByName } from './client/questions.ts';
+import { unwrap } from '../../ledger/types/errors.ts';
+import { type Answers, askAll, callsIn, type Question, valuesByName } from './client/questions.ts';
 
 const FROM_THEN_ON =
   'Rows are decoded with what is published when they are exported. Drop the table to decode all again.';
@@ -27,14 +27,8 @@ const columnsOf = (decoded: Decoded | undefined) => ({
   text: decoded?.text ?? null,
 });
 
-async function decode(call: AskNode, questions: readonly Question[]): Promise<Answers> {
-  const ask: Ask = async items => {
-    const answer = await call('sources_decode', { items, consistency: 'local' });
-    // A node of an earlier release has no sources.
-    return !answer.ok && answer.error.code === 'METHOD_NOT_FOUND' ? ok([]) : answer;
-  };
-  return unwrap(await askAll(ask, questions));
-}
+const decode = async (call: AskNode, questions: readonly Question[]): Promise<Answers> =>
+  unwrap(await askAll(items => call('sources_decode', { items, consistency: 'local' }), questions));
 
 const runsContract = ({ transaction }: Recorded): boolean =>
   transaction.operations.some(({ kind }) => /^evm\.(call|transact)/.test(kind));

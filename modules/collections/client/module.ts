@@ -11,6 +11,7 @@ export const collectionsClient: ModuleClient = {
     collection_get: object({
       members: list(text),
       writeQuorum: text,
+      memberFolders: boolean,
       node: object({ isReplica: boolean, key: text, chainId: value => isChainId(String(value)), now: time }),
     }),
     private_put: object({ members: list(text) }),

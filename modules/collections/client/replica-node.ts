@@ -52,9 +52,7 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
   const aheadMs = nodeTime - Date.now();
   const claim = { collection, account: address, node: nodeKey, until: nodeTime + ACCESS_MS_MAX };
   const access = toBase64(await signAccess(chainId, claim, key));
-  // A node of an earlier release does not say.
-  const hasFolders = memberFolders === true;
-  return ok({ rpc, chainId, access, writeQuorum, hasFolders, now: () => Date.now() + aheadMs });
+  return ok({ rpc, chainId, access, writeQuorum, hasFolders: memberFolders, now: () => Date.now() + aheadMs });
 }
 
 /** Returns a function that runs calls on the node that has worked last, or else on the next that keeps the collection. */

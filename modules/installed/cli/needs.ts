@@ -32,14 +32,12 @@ export function needsIn(state: StateReader, now: Millis): Need[] {
   ];
 }
 
-/** Throws the fault of a call that fails. A node of a release without modules needs none. */
+/** Throws the fault of a call that fails. */
 export async function needsAt(rpc: Rpc): Promise<Need[]> {
   // These first: one that is decided between the two calls is then in both answers, and not in neither.
   const proposals = unwrap(await everyItem(rpc, 'validator_listProposals', {}));
   const needs = proposals.flatMap(({ change }) => (change.type === 'module' ? needOf('proposed')(change) : []));
-  const listed = await everyItem(rpc, 'module_list', {});
-  if (!listed.ok && listed.error.code === 'METHOD_NOT_FOUND') return [];
-  for (const { name } of unwrap(listed)) {
+  for (const { name } of unwrap(await everyItem(rpc, 'module_list', {}))) {
     const { active, scheduled, versions } = unwrap(await rpc.call('module_get', { name }));
     if (active !== null) needs.push(needOf('running')({ ...active, name }));
     if (scheduled !== null) needs.push(needOf('scheduled')({ ...scheduled, name }));

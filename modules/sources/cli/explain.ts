@@ -11,7 +11,7 @@ const fieldsOf = (decoded: Decoded): Fields => ({
   text: decoded.text,
 });
 
-/** Null if nothing is known, or if the node is of a release that cannot decode. */
+/** Null if nothing is known, or if the node fails to decode it. */
 export async function explain(rpc: Rpc, known: KnownTransaction, isJson: boolean): Promise<Fields | null> {
   const calls = callsIn(known.transaction, known.receipt);
   const questions = calls.flatMap(({ input, revert, logs }) => [input ?? [], revert ?? [], logs].flat());

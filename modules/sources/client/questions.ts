@@ -14,7 +14,7 @@ export const TOTAL_LENGTH_MAX = 16 * DATA_LENGTH_MAX;
 /** What was not asked, or is not known, has no entry. */
 export type Answers = ReadonlyMap<Question | null, Decoded>;
 
-export type Ask = (items: readonly Question[]) => Promise<Result<readonly (Decoded | null)[], Fault>>;
+type Ask = (items: readonly Question[]) => Promise<Result<readonly (Decoded | null)[], Fault>>;
 
 /** Asks in as many calls as it takes, up to `callsMax`. The questions beyond get no answer. */
 export async function askAll(
