@@ -21,9 +21,9 @@ import { collections, memberships } from '../rules/collection.ts';
 import { hasFolders, mayBeFromAbsence } from '../rules/folders.ts';
 import { type Changes, createChanges } from './changes.ts';
 import { withGroups } from './grouping.ts';
-import { LazyStore } from './lazy-store.ts';
 import type { Readers } from './readers.ts';
 import { createAsker } from './requests.ts';
+import { LazyStore } from './runner.ts';
 
 const ROUND_MS = 1_000;
 /** The collections that a round compares. The next round goes on with the others. */
