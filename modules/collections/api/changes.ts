@@ -8,7 +8,7 @@ import type { Header } from '../rules/version.ts';
 const KEPT_MAX = 10_000;
 const ANSWER_MAX = 200;
 
-interface Change {
+export interface Change {
   readonly id: Hash;
   readonly collection: string;
   readonly key: string;

@@ -34,7 +34,7 @@ import { neededFor } from '../rules/membership.ts';
 import { type CollectionPorts, unknownCollection } from './admission.ts';
 import { anchorMethods } from './anchors.ts';
 import { type Host, startHost } from './host.ts';
-import { readMethods } from './reads.ts';
+import { listingMethods, readMethods } from './reads.ts';
 import { memberList, nameText, quorumText } from './schemas.ts';
 import { putMethod } from './writes.ts';
 
@@ -145,6 +145,6 @@ export const collectionsApi: ModuleApi = {
   indexes: [anchorIndex],
   methods({ chain, state, services }) {
     const ports = { chain, state, host: () => services.get('collections') as Host };
-    return [...ledgerMethods(ports), ...anchorMethods(ports), putMethod(ports), ...readMethods(ports)];
+    return [ledgerMethods, anchorMethods, putMethod, readMethods, listingMethods].flatMap(of => of(ports));
   },
 };

@@ -9,7 +9,6 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { bool, struct, uint } from '../../../ledger/types/codec.ts';
 import type { Height, MemberId, PublicKey } from '../../../ledger/types/ids.ts';
 import type { ServicePorts } from '../../../node/module.ts';
-import type { Entries } from '../replication/replica.ts';
 import { collections, formerMembers } from '../rules/collection.ts';
 import type { Database } from './database.ts';
 import {
@@ -26,12 +25,12 @@ import {
 /** Of the entries in the database that are derived from blocks. */
 const TABLE = 'r';
 const PAGE = 1_000;
-/** So many blocks are followed within a call. A longer way is gone in steps, and nobody is served meanwhile. */
+/** The most blocks that a call follows itself. A node that is further behind catches up before it serves anybody. */
 const BLOCKS_AT_ONCE = 256;
 /** Without a change, the progress is saved after so many blocks. */
 const SAVED_BLOCKS = 1_000;
 
-/** `isOver`: the state has all that later blocks can tell. */
+/** `isOver`: no more blocks have to be followed, because the state now records what they would tell. */
 const progress = entry(
   struct<{ readonly height: Height; readonly isOver: boolean }>({ height: uint(), isOver: bool }),
   () => 'progress',
@@ -50,23 +49,27 @@ export interface Readers {
   catchUp(): Promise<void>;
 }
 
-type Ports = Pick<ServicePorts, 'chain' | 'state' | 'genesis' | 'scheduler'>;
-
-export async function openReaders(ports: Ports, database: Database, signal: AbortSignal): Promise<Readers> {
-  const { chain, state, genesis, scheduler } = ports;
+async function loadEntries(database: Database): Promise<Map<string, Bytes>> {
   const entries = new Map<string, Bytes>();
+  for (let page = await database.list(TABLE, null, PAGE); page.length > 0;) {
+    for (const [path, value] of page) entries.set(path.slice(TABLE.length), value);
+    page = await database.list(TABLE, page.at(-1)![0], PAGE);
+  }
+  return entries;
+}
+
+export async function openReaders(ports: ServicePorts, database: Database, signal: AbortSignal): Promise<Readers> {
+  const { chain, state, genesis, scheduler } = ports;
+  const entries = await loadEntries(database);
   const unsaved = new Set<string>();
   const derived: ModuleState = {
     get: path => entries.get(path) ?? null,
     set(path, value) {
-      if (value !== null) entries.set(path, value);
-      if (value !== null || entries.delete(path)) unsaved.add(path);
+      if (value !== null || entries.has(path)) unsaved.add(path);
+      if (value === null) entries.delete(path);
+      else entries.set(path, value);
     },
   };
-  for (let page: Entries = await database.list(TABLE, null, PAGE); page.length > 0;) {
-    for (const [path, value] of page) entries.set(path.slice(TABLE.length), value);
-    page = await database.list(TABLE, page.at(-1)![0], PAGE);
-  }
   const saved = progress.get(derived);
   let isOver = saved?.isOver ?? genesis.rulesVersion >= CONFIRMATIONS_KEPT;
   // A node that has lost blocks may get other ones.

@@ -35,7 +35,7 @@ import { asResult, createListings, type Listings, type ReadOptions } from './lis
 import { collectionsClient } from './module.ts';
 import { completeNamed, findNamed, namedSession, withoutRepetitions } from './once.ts';
 import { makeDisclosure, makeProof } from './proof.ts';
-import { type ReplicaNode, replicaNodes, type Signer } from './replica-node.ts';
+import { type ReplicaNode, replicaNodes, type Signer, type WithNode } from './replica-node.ts';
 import { signVersion } from './signing.ts';
 import { commonStart, isSameKey, spellingsOf } from './spellings.ts';
 import {
@@ -144,12 +144,13 @@ interface Signed {
 const badValue = (message: string, hint: string) => err({ code: 'BAD_VALUE', message, hint });
 const notAKey = () => badValue('that is not a key', `use ${KEY_FORM}`);
 
-/** `urls` may have nodes outside the collection: they are sent no key and no value. */
-export function collectionClient(name: string, signer: Signer, options: RpcOptions): CollectionClient {
-  const withNode = replicaNodes(name, signer, options);
+interface Writer extends Pick<CollectionClient, 'purge'> {
+  write(key: string, kind: Kind, body: Bytes, options: PutOptions): Answer<Written>;
+}
+
+function createWriter(name: string, signer: Signer, withNode: WithNode, listings: Listings): Writer {
   const ownSession = randomBytes(SESSION_BYTES);
   const publicKey = publicKeyFor(signer.key);
-  const listings = createListings(name, withNode);
   let lastTime = 0;
 
   async function sign(
@@ -191,7 +192,7 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     if (composed === undefined) return notAKey();
     const { once, ttlMs, writeQuorum } = given;
     const replaced = (node: ReplicaNode) => replacedBy(node, name, key, kind, given);
-    // Before the search, or an attempt that has missed the first one could replace what was written after that.
+    // Read before searching for the name: a retry that misses its first attempt must not replace later writes.
     const before = once === undefined ? null : await withNode(replaced);
     const found = once === undefined ? null : await findNamed(listings, key, signer.address, once).then(ok, asResult);
     if (found?.ok === false) return found;
@@ -215,18 +216,8 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     }, writeQuorum);
   }
 
-  /** Also finds a spelling that is composed in part, such as a typed folder with the name of a file. */
-  async function everySpelling(key: string): Answer<string[]> {
-    const found = new Set(spellingsOf(key));
-    if (found.size === 0) return notAKey();
-    if (key.normalize('NFC') !== key.normalize('NFD'))
-      for await (const listed of listings.keys(commonStart(key), { readQuorum: 'one' }))
-        if (isSameKey(listed.key, key)) found.add(listed.key);
-    return ok([...found]);
-  }
-
   async function purge(key: string, { writeQuorum = 'all' }: WriteOptions = {}): Answer<Written> {
-    const spellings = await everySpelling(key).catch(asResult);
+    const spellings = await everySpelling(listings, key).catch(asResult);
     if (!spellings.ok) return spellings;
     return send(async node => {
       const signed: Signed[] = [];
@@ -241,6 +232,14 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     }, writeQuorum);
   }
 
+  return { write, purge };
+}
+
+/** `urls` may have nodes outside the collection: they are sent no key and no value. */
+export function collectionClient(name: string, signer: Signer, options: RpcOptions): CollectionClient {
+  const withNode = replicaNodes(name, signer, options);
+  const listings = createListings(name, withNode);
+  const { write, purge } = createWriter(name, signer, withNode, listings);
   return {
     name,
     ...listings,
@@ -276,6 +275,16 @@ export function collectionClient(name: string, signer: Signer, options: RpcOptio
     proof: version => withNode(node => makeProof(node, version)),
     disclosure: version => withNode(node => makeDisclosure(node, version)),
   };
+}
+
+/** Also finds a spelling that is composed in part, such as a typed folder with the name of a file. */
+async function everySpelling(listings: Listings, key: string): Answer<string[]> {
+  const found = new Set(spellingsOf(key));
+  if (found.size === 0) return notAKey();
+  if (key.normalize('NFC') !== key.normalize('NFD'))
+    for await (const listed of listings.keys(commonStart(key), { readQuorum: 'one' }))
+      if (isSameKey(listed.key, key)) found.add(listed.key);
+  return ok([...found]);
 }
 
 /** Reads all spellings of a key as one. */

@@ -22,7 +22,7 @@ export interface Current {
   readonly floor: Floor | null;
 }
 
-const lookUp = ({ store }: Replica, collection: string, ids: readonly Hash[]): Found[] =>
+export const lookUp = ({ store }: Replica, collection: string, ids: readonly Hash[]): Found[] =>
   ids.flatMap(id => {
     const stored = versionAt(store, collection, id);
     return stored ? { ...stored, id } : [];

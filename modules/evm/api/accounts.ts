@@ -40,8 +40,60 @@ function codeAt(state: StateVersion, at: Hex): Hex {
   return codeHash ? hexOf(codes.get(state, codeHash)!) : '0x';
 }
 
-export function accountMethods(ports: EvmPorts): Method[] {
-  const { state } = ports;
+export const accountMethods = (ports: EvmPorts): Method[] => [
+  method({
+    name: 'evm_getAddress',
+    summary: 'Returns what the ledger knows about an address of the EVM.',
+    params: { address, consistency: consistencyParam },
+    result: v.object({
+      address,
+      account: note('The account that has its tokens.', addressText),
+      member: nullable(memberText),
+      maySend: note('Whether a member has allowed it to send Ethereum transactions.', v.boolean()),
+      mayDeploy: v.boolean(),
+      nonce: note(
+        'An import can bring one above 2^53, of which only `eth_getTransactionCount` has all digits.',
+        countNumber,
+      ),
+      codeBytes: note('0 unless it is a contract.', countNumber),
+      token: note('The token whose ERC-20 it is.', nullable(v.string())),
+    }),
+    handler(params) {
+      const at = lower(params.address);
+      const newest = unwrap(stateAt(ports)).version;
+      const account = accountAt(newest, at);
+      const allowed = senders.get(newest, at);
+      return ok({
+        address: at,
+        account,
+        member: memberOf(newest, at),
+        maySend: allowed !== null,
+        mayDeploy: allowed?.mayDeploy ?? false,
+        nonce: Number(nonceOf(newest, at)),
+        codeBytes: codeAt(newest, at).length / 2 - 1,
+        token: ledgerTokenAt(newest, at),
+      });
+    },
+  }),
+  method({
+    name: 'evm_listContracts',
+    summary: 'Lists the deployed contracts, in the order of their addresses.',
+    params: { ...pageParams, consistency: consistencyParam },
+    result: pageObject(v.object({ address, codeHash: hash })),
+    work: 'list',
+    async handler({ consistency, ...page }, context) {
+      const entries = await listPage(ports.state, PREFIX, page, ports.state.range().newest);
+      const present = ([path, bytes]: StateEntry) => {
+        const { codeHash } = evmAccounts.get({ get: () => bytes }, '0x')!;
+        const at = path.slice(PREFIX.length) as Hex;
+        return codeHash && !PREDEPLOYS.has(at) ? { address: at, codeHash } : null;
+      };
+      return ok(await presentPage(entries, PREFIX, page, context, present));
+    },
+  }),
+];
+
+export function stateMethods(ports: EvmPorts): Method[] {
   const block = v.optional(blockReference);
 
   function read<T>(at: BlockReference | undefined, get: (version: StateVersion) => T): Result<T, Fault> {
@@ -50,56 +102,6 @@ export function accountMethods(ports: EvmPorts): Method[] {
   }
 
   return [
-    method({
-      name: 'evm_getAddress',
-      summary: 'Returns what the ledger knows about an address of the EVM.',
-      params: { address, consistency: consistencyParam },
-      result: v.object({
-        address,
-        account: note('The account that has its tokens.', addressText),
-        member: nullable(memberText),
-        maySend: note('Whether a member has allowed it to send Ethereum transactions.', v.boolean()),
-        mayDeploy: v.boolean(),
-        nonce: note(
-          'An import can bring one above 2^53, of which only `eth_getTransactionCount` has all digits.',
-          countNumber,
-        ),
-        codeBytes: note('0 unless it is a contract.', countNumber),
-        token: note('The token whose ERC-20 it is.', nullable(v.string())),
-      }),
-      handler(params) {
-        const at = lower(params.address);
-        const newest = unwrap(stateAt(ports)).version;
-        const account = accountAt(newest, at);
-        const allowed = senders.get(newest, at);
-        return ok({
-          address: at,
-          account,
-          member: memberOf(newest, at),
-          maySend: allowed !== null,
-          mayDeploy: allowed?.mayDeploy ?? false,
-          nonce: Number(nonceOf(newest, at)),
-          codeBytes: codeAt(newest, at).length / 2 - 1,
-          token: ledgerTokenAt(newest, at),
-        });
-      },
-    }),
-    method({
-      name: 'evm_listContracts',
-      summary: 'Lists the deployed contracts, in the order of their addresses.',
-      params: { ...pageParams, consistency: consistencyParam },
-      result: pageObject(v.object({ address, codeHash: hash })),
-      work: 'list',
-      async handler({ consistency, ...page }, context) {
-        const entries = await listPage(state, PREFIX, page, state.range().newest);
-        const present = ([path, bytes]: StateEntry) => {
-          const { codeHash } = evmAccounts.get({ get: () => bytes }, '0x')!;
-          const at = path.slice(PREFIX.length) as Hex;
-          return codeHash && !PREDEPLOYS.has(at) ? { address: at, codeHash } : null;
-        };
-        return ok(await presentPage(entries, PREFIX, page, context, present));
-      },
-    }),
     method({
       name: 'eth_getBalance',
       summary: 'Returns the base units that an address has of the token that is the ether; 0 if the network has none.',

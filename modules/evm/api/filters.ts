@@ -30,8 +30,7 @@ import {
 } from './logs.ts';
 import { waitingWithHash } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
-import type { TransactionJson } from './presentation.ts';
-import { presentPending } from './presentation.ts';
+import { presentPending, type TransactionJson } from './presentation.ts';
 import {
   address,
   evmFault,
@@ -44,7 +43,7 @@ import {
   transactionObject,
 } from './schemas.ts';
 
-/** Callers share them. One can take 100 KB. */
+/** For all callers together. A filter can take 100 KB. */
 const FILTERS_MAX = 500;
 const IDLE_MS_MAX = 5 * 60_000;
 /** The blocks that one poll covers. */
@@ -63,70 +62,14 @@ interface Installed {
 const notFound = (): Fault =>
   evmFault('filter not found', 'install it again: a node forgets it after five idle minutes');
 
-export function filterMethods(ports: EvmPorts): Method[] {
-  const { chain, pool } = ports;
-  const filters = new Map<string, Installed>();
-  const quota = new Quota();
+const searching = {
+  errors: ['EVM_REFUSED', 'PRUNED', 'RATE_LIMITED'],
+  cost: '1, and 1 for every ten blocks',
+} as const;
+const logs = v.array(logObject);
 
-  function uninstall(id: string): boolean {
-    if (filters.has(id)) quota.add(filters.get(id)!.caller, -1);
-    return filters.delete(id);
-  }
-
-  function install(filter: Installed['filter'], { caller }: CallContext): Result<string, Fault> {
-    const bounds = boundsOf(ports, typeof filter === 'string' ? {} : filter, OPEN_RANGE);
-    if (!bounds.ok) return bounds;
-    const polledAt = performance.now();
-    for (const [id, each] of filters) if (polledAt - each.polledAt > IDLE_MS_MAX) uninstall(id);
-    if (quota.availableTo(caller, FILTERS_MAX) === 0)
-      return err(fault('BUSY', 'too many filters are installed', { hint: 'end some with eth_uninstallFilter' }));
-    const id = `0x1${randomBytes(16).toString('hex').slice(1)}`;
-    const next = filter === 'pending' || filter === 'fullPending' ? pool.envelopes.arrivals : chain.finalHeight + 1;
-    filters.set(id, { caller, filter, bounds: bounds.value, next, polledAt });
-    quota.add(caller, 1);
-    return ok(id);
-  }
-
-  function polled(id: string): Installed | undefined {
-    const installed = filters.get(lower(id));
-    if (installed) installed.polledAt = performance.now();
-    return installed;
-  }
-
-  /** In full it has only those that still wait. */
-  function arrivalsOf(installed: Installed): Result<(Hex | TransactionJson)[], Fault> {
-    const hashes = pool.envelopes.arrivedSince(installed.next) as Hex[];
-    installed.next = pool.envelopes.arrivals;
-    if (installed.filter === 'pending') return ok(hashes);
-    return ok(hashes.flatMap(each => waitingWithHash(ports, each) ?? []).map(presentPending));
-  }
-
-  async function changesOf(installed: Installed, context: CallContext) {
-    const { filter, bounds, next } = installed;
-    if (filter === 'pending' || filter === 'fullPending') return arrivalsOf(installed);
-    const last = Math.min(chain.finalHeight, next + POLL_BLOCKS_MAX - 1);
-    // Moved at once, so that two polls do not get the same.
-    installed.next = last + 1;
-    if (filter === 'blocks') {
-      const blocks = Array.from({ length: last + 1 - next }, (_, i) => namedBlockAt(ports, next + i));
-      return blocks.includes(null)
-        ? err(prunedHistory(ports, chain.oldestHeight))
-        : ok(blocks.map(block => block!.hash));
-    }
-    const range = [Math.max(next, bounds[0]), Math.min(last, bounds[1])] as const;
-    const found = await firstLogs(ports, criteriaOf(filter), range, context);
-    // What did not fit is left to the next poll.
-    const unread = found.ok ? found.value.stoppedAt : next;
-    if (unread !== null) installed.next = Math.min(installed.next, unread);
-    return found.ok ? ok(found.value.logs) : found;
-  }
-
-  const searching = {
-    errors: ['EVM_REFUSED', 'PRUNED', 'RATE_LIMITED'],
-    cost: '1, and 1 for every ten blocks',
-  } as const;
-  const logs = v.array(logObject);
-
+export function logMethods(ports: EvmPorts): Method[] {
+  const { chain } = ports;
   return [
     method({
       ...searching,
@@ -162,6 +105,67 @@ export function filterMethods(ports: EvmPorts): Method[] {
         return ok({ logs: logs.reverse(), next: found.value.stoppedAt, oldestHeight: chain.oldestHeight });
       },
     }),
+  ];
+}
+
+/** Hashes are those of all arrivals. Full transactions are only those that still wait. */
+function arrivalsOf(ports: EvmPorts, installed: Installed): Result<(Hex | TransactionJson)[], Fault> {
+  const hashes = ports.pool.envelopes.arrivedSince(installed.next) as Hex[];
+  installed.next = ports.pool.envelopes.arrivals;
+  if (installed.filter === 'pending') return ok(hashes);
+  return ok(hashes.flatMap(each => waitingWithHash(ports, each) ?? []).map(presentPending));
+}
+
+async function changesOf(ports: EvmPorts, installed: Installed, context: CallContext) {
+  const { chain } = ports;
+  const { filter, bounds, next } = installed;
+  if (filter === 'pending' || filter === 'fullPending') return arrivalsOf(ports, installed);
+  const last = Math.min(chain.finalHeight, next + POLL_BLOCKS_MAX - 1);
+  // Moved at once, so that two polls do not get the same.
+  installed.next = last + 1;
+  if (filter === 'blocks') {
+    const blocks = Array.from({ length: last + 1 - next }, (_, i) => namedBlockAt(ports, next + i));
+    return blocks.includes(null) ? err(prunedHistory(ports, chain.oldestHeight)) : ok(blocks.map(block => block!.hash));
+  }
+  const range = [Math.max(next, bounds[0]), Math.min(last, bounds[1])] as const;
+  const found = await firstLogs(ports, criteriaOf(filter), range, context);
+  // What did not fit is left to the next poll.
+  const unread = found.ok ? found.value.stoppedAt : next;
+  if (unread !== null) installed.next = Math.min(installed.next, unread);
+  return found.ok ? ok(found.value.logs) : found;
+}
+
+export function filterMethods(ports: EvmPorts): Method[] {
+  const { chain, pool } = ports;
+  const filters = new Map<string, Installed>();
+  const quota = new Quota();
+
+  function uninstall(id: string): boolean {
+    if (filters.has(id)) quota.add(filters.get(id)!.caller, -1);
+    return filters.delete(id);
+  }
+
+  function install(filter: Installed['filter'], { caller }: CallContext): Result<string, Fault> {
+    const bounds = boundsOf(ports, typeof filter === 'string' ? {} : filter, OPEN_RANGE);
+    if (!bounds.ok) return bounds;
+    const polledAt = performance.now();
+    for (const [id, each] of filters) if (polledAt - each.polledAt > IDLE_MS_MAX) uninstall(id);
+    if (quota.availableTo(caller, FILTERS_MAX) === 0)
+      return err(fault('BUSY', 'too many filters are installed', { hint: 'end some with eth_uninstallFilter' }));
+    const id = `0x1${randomBytes(16).toString('hex').slice(1)}`;
+    const next = filter === 'pending' || filter === 'fullPending' ? pool.envelopes.arrivals : chain.finalHeight + 1;
+    filters.set(id, { caller, filter, bounds: bounds.value, next, polledAt });
+    quota.add(caller, 1);
+    return ok(id);
+  }
+
+  function polled(id: string): Installed | undefined {
+    const installed = filters.get(lower(id));
+    if (installed) installed.polledAt = performance.now();
+    return installed;
+  }
+
+  return [
     method({
       name: 'eth_newFilter',
       summary: 'Installs a filter of logs on this node, until it is not polled for five minutes.',
@@ -194,7 +198,7 @@ export function filterMethods(ports: EvmPorts): Method[] {
       result: v.array(v.union([logObject, hash, transactionObject])),
       handler({ id }, context) {
         const installed = polled(id);
-        return installed ? changesOf(installed, context) : err(notFound());
+        return installed ? changesOf(ports, installed, context) : err(notFound());
       },
     }),
     method({

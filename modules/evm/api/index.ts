@@ -3,13 +3,13 @@ import type { ModuleApi } from '../../../node/module.ts';
 import { callIndex } from '../indexes/calls.ts';
 import { pastIndex, tokenIndex } from '../indexes/past.ts';
 import { runIndex } from '../indexes/runs.ts';
-import { accountMethods } from './accounts.ts';
+import { accountMethods, stateMethods } from './accounts.ts';
 import { addressSearchMethods } from './address-search.ts';
 import { createBlockViews } from './block-views.ts';
 import { blockMethods } from './blocks.ts';
 import { callMethods } from './calls.ts';
 import { contractCallMethods } from './contract-calls.ts';
-import { filterMethods } from './filters.ts';
+import { filterMethods, logMethods } from './filters.ts';
 import { networkMethods } from './network.ts';
 import { poolMethods } from './pool.ts';
 import { subscriptionMethods } from './subscriptions.ts';
@@ -19,6 +19,7 @@ import { Trials } from './trials.ts';
 
 const GROUPS = [
   accountMethods,
+  stateMethods,
   addressSearchMethods,
   contractCallMethods,
   callMethods,
@@ -26,6 +27,7 @@ const GROUPS = [
   transactionMethods,
   poolMethods,
   blockMethods,
+  logMethods,
   filterMethods,
   subscriptionMethods,
   networkMethods,

@@ -6,7 +6,7 @@ import type { LoadedModule } from '../realm/load.ts';
 import { type Installations, startInstallations } from './installations.ts';
 import { installedKinds } from './kinds.ts';
 import { queryMethod } from './query.ts';
-import { versionMethods } from './versions.ts';
+import { pollMethod, versionMethods } from './versions.ts';
 
 const name = 'installed';
 
@@ -19,6 +19,6 @@ export const installedApi: ModuleApi = {
   start: startInstallations,
   methods({ chain, state, node, services }) {
     const ports = { chain, state, node, installations: () => services.get(name) as Installations };
-    return [...versionMethods(ports), queryMethod(ports)];
+    return [...versionMethods(ports), pollMethod(ports), queryMethod(ports)];
   },
 };

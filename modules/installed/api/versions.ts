@@ -51,7 +51,7 @@ export const unknownModule = (view: StateVersion, name: string): Fault =>
 export const lacking = (hash: string): Fault =>
   moduleFault('MODULE_NOT_INSTALLED', `this node has no bundle with the hash ${hash}`);
 
-export function versionMethods({ state, node, installations }: Ports): Method[] {
+export function versionMethods({ state, installations }: Ports): Method[] {
   const presentVersion = ({ hash, from }: ModuleVersion, version: number): ValueOf<typeof versionObject> => ({
     version,
     hash,
@@ -69,13 +69,6 @@ export function versionMethods({ state, node, installations }: Ports): Method[] 
       scheduled: scheduled ? presentVersion(scheduled, versions.length + 1) : null,
       declarations: (active && installations().find(active.hash)?.declarations) ?? null,
     };
-  }
-
-  async function hasValidator(key: string, hash: Hash): Promise<boolean | null> {
-    const own = node.info().validatorKey === key ? [installations().has(hash)] : [];
-    const peers = node.peers().filter(peer => peer.validatorKey === key);
-    const answers = [...own, ...(await Promise.all(peers.map(peer => installations().ask(peer.nodeKey, hash))))];
-    return answers.includes(false) ? false : (answers.find(answer => answer) ?? null);
   }
 
   return [
@@ -121,39 +114,48 @@ export function versionMethods({ state, node, installations }: Ports): Method[] 
         return ok({ bundle: found.bundle, declarations: found.declarations, examples: found.examples() });
       },
     }),
-    method({
-      name: 'module_pollInstallations',
-      summary:
-        'Asks each validator whether it has installed a bundle. It waits three seconds for those that do not answer.',
-      cost: String(POLL_COST),
-      params: { hash: hashText },
-      result: v.object({
-        validators: v.array(
-          named(
-            'ModuleInstallation',
-            'What a validator says about a bundle.',
-            v.object({
-              key: keyText,
-              name: textLike('node0'),
-              member: memberText,
-              power: countNumber,
-              isInstalled: note('Null if it is not connected to this node, or does not answer.', nullable(v.boolean())),
-            }),
-          ),
-        ),
-      }),
-      async handler({ hash }, context) {
-        const refusal = context.charge(POLL_COST - 1);
-        if (refusal !== null) return err(refusal);
-        const polled = activeSet.get(state.newest())!.validators.map(async ({ key, name, member, power }) => ({
-          key: publicKeyText(key),
-          name,
-          member,
-          power,
-          isInstalled: await hasValidator(key, hash as Hash),
-        }));
-        return ok({ validators: await Promise.all(polled) });
-      },
-    }),
   ];
 }
+
+async function hasValidator({ node, installations }: Ports, key: string, hash: Hash): Promise<boolean | null> {
+  const own = node.info().validatorKey === key ? [installations().has(hash)] : [];
+  const peers = node.peers().filter(peer => peer.validatorKey === key);
+  const answers = [...own, ...(await Promise.all(peers.map(peer => installations().ask(peer.nodeKey, hash))))];
+  return answers.includes(false) ? false : (answers.find(answer => answer) ?? null);
+}
+
+export const pollMethod = (ports: Ports): Method =>
+  method({
+    name: 'module_pollInstallations',
+    summary:
+      'Asks each validator whether it has installed a bundle. It waits three seconds for those that do not answer.',
+    cost: String(POLL_COST),
+    params: { hash: hashText },
+    result: v.object({
+      validators: v.array(
+        named(
+          'ModuleInstallation',
+          'What a validator says about a bundle.',
+          v.object({
+            key: keyText,
+            name: textLike('node0'),
+            member: memberText,
+            power: countNumber,
+            isInstalled: note('Null if it is not connected to this node, or does not answer.', nullable(v.boolean())),
+          }),
+        ),
+      ),
+    }),
+    async handler({ hash }, context) {
+      const refusal = context.charge(POLL_COST - 1);
+      if (refusal !== null) return err(refusal);
+      const polled = activeSet.get(ports.state.newest())!.validators.map(async ({ key, name, member, power }) => ({
+        key: publicKeyText(key),
+        name,
+        member,
+        power,
+        isInstalled: await hasValidator(ports, key, hash as Hash),
+      }));
+      return ok({ validators: await Promise.all(polled) });
+    },
+  });
