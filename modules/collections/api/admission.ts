@@ -6,12 +6,37 @@ import type { Address } from '../../../ledger/types/address.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { MemberId, PublicKey } from '../../../ledger/types/ids.ts';
-import { fault, fromBase64, type ModulePorts } from '../../../node/module.ts';
+import { fault, fromBase64, LEDGER_REFUSAL, type ModulePorts, moduleErrors } from '../../../node/module.ts';
 import { ACCESS_MS_MAX, readAccess } from '../protocol/access.ts';
 import { type Collection, collections } from '../rules/collection.ts';
-import { collectionFault } from './errors.ts';
 import type { Host } from './host.ts';
 import type { Readers } from './readers.ts';
+
+export const collectionFault = moduleErrors({
+  ACCESS_REFUSED: {
+    number: LEDGER_REFUSAL,
+    status: 403,
+    hint: 'use an account of a member of the collection that signs with one key, and check the clock',
+  },
+  NOT_YOUR_FOLDER: {
+    number: LEDGER_REFUSAL,
+    status: 403,
+    hint: 'use a key that begins with the id of your member and a slash, or one without a slash, which all members write',
+  },
+  NOT_A_REPLICA: { number: LEDGER_REFUSAL, status: 421, hint: 'call a node of a member of the collection' },
+  TOO_FEW_REPLICAS: {
+    number: LEDGER_REFUSAL,
+    status: 503,
+    hint: 'try again when more members are connected, or with a lower quorum',
+  },
+  TOO_MANY_SIBLINGS: { number: LEDGER_REFUSAL, status: 409, hint: 'read the key, and write with its context' },
+  VERSION_ERASED: { number: LEDGER_REFUSAL, status: 410, hint: 'the key was purged, or has expired: read it again' },
+  MEMBER_STORAGE_FULL: {
+    number: LEDGER_REFUSAL,
+    status: 507,
+    hint: 'purge keys, or have collections.memberMb raised on the nodes',
+  },
+});
 
 export interface CollectionPorts extends ModulePorts {
   host(): Host;

@@ -1,3 +1,4 @@
+/** The API of collections, and its methods on what the ledger has of them. Anybody may call those. */
 import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { StateReader as StateView } from '../../../ledger/state/overlay.ts';
@@ -7,12 +8,15 @@ import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import {
+  addressText,
   chainIdText,
   consistencyParam,
+  encodeCursor,
   entriesPage,
   extended,
   findMember,
   formatTimestamp,
+  hashText,
   keyText,
   type Method,
   type ModuleApi,
@@ -21,22 +25,77 @@ import {
   method,
   named,
   note,
+  type Page,
+  type PageRequest,
   pageObject,
   pageParams,
   type StateEntry,
   type StateReader,
+  showing,
+  text,
   timeText,
+  type ValueOf,
 } from '../../../node/module.ts';
-import { anchorIndex } from '../indexes/anchors.ts';
-import { type Collection, collections, consents, memberships } from '../rules/collection.ts';
+import { anchorIn, anchorIndex, collectionPrefix, versionPrefix } from '../indexes/anchors.ts';
+import { anchors, type Collection, collections, consents, memberships } from '../rules/collection.ts';
 import { hasFolders } from '../rules/folders.ts';
 import { neededFor } from '../rules/membership.ts';
 import { type CollectionPorts, unknownCollection } from './admission.ts';
-import { anchorMethods } from './anchors.ts';
 import { type Host, startHost } from './host.ts';
 import { listingMethods, readMethods } from './reads.ts';
 import { memberList, nameText, quorumText } from './schemas.ts';
 import { putMethod } from './writes.ts';
+
+const anchorObject = named(
+  'CollectionAnchor',
+  'The id of a version in a private collection, as an account has recorded it. It reveals neither key nor value.',
+  v.object({
+    collection: nameText,
+    version: hashText,
+    account: addressText,
+    member: note('Of that account, at that time.', memberText),
+    time: timeText,
+  }),
+);
+
+function anchorMethods({ state }: CollectionPorts): Method[] {
+  function pageOf(prefix: string, { limit, cursor }: PageRequest): Page<ValueOf<typeof anchorObject>> {
+    const reader = state.index(anchorIndex);
+    const rows = reader.listBack(prefix, cursor === undefined ? null : prefix + cursor, limit + 1);
+    const items = rows.slice(0, limit).map(({ key }) => {
+      const { account, version } = anchorIn(key);
+      const { collection, member, time } = anchors.get(reader, account, version)!;
+      return { collection, version, account, member, time: formatTimestamp(time) };
+    });
+    return { items, next: rows.length > limit ? encodeCursor(rows[limit - 1]!.key.slice(prefix.length)) : null };
+  }
+
+  return [
+    method({
+      name: 'collection_listAnchors',
+      summary: 'Lists the anchors of a collection, newest first.',
+      params: { name: nameText, ...pageParams },
+      result: pageObject(anchorObject),
+      errors: ['NOT_FOUND'],
+      work: 'list',
+      handler: ({ name, ...page }) =>
+        collections.get(state.newest(), name) === null
+          ? err(unknownCollection(name))
+          : ok(pageOf(collectionPrefix(name), page)),
+    }),
+    method({
+      name: 'collection_findAnchors',
+      summary: 'Finds the anchors of a version, by its id or the beginning of that.',
+      params: {
+        version: showing('5a5a5a5a', text('8 to 64 hex digits in lower case', /^[\da-f]{8,64}$/)),
+        ...pageParams,
+      },
+      result: pageObject(anchorObject),
+      work: 'list',
+      handler: ({ version, ...page }) => ok(pageOf(versionPrefix(version), page)),
+    }),
+  ];
+}
 
 const CONSENTS_PER_READ = 500;
 

@@ -23,9 +23,8 @@ import type { Replica, Task } from '../replication/replica.ts';
 import { versionAt } from '../replication/store.ts';
 import { partKey, STORED_PART_BYTES } from '../replication/tables.ts';
 import { PART_BYTES, version } from '../rules/version.ts';
-import { type Admitted, admitReader, type CollectionPorts } from './admission.ts';
+import { type Admitted, admitReader, type CollectionPorts, collectionFault } from './admission.ts';
 import type { Change } from './changes.ts';
-import { collectionFault } from './errors.ts';
 import {
   ACCESS_ERRORS,
   accessText as access,

@@ -22,8 +22,7 @@ import type { Replica } from '../replication/replica.ts';
 import { partsOf } from '../replication/store.ts';
 import { NAME_FORM, NAME_PATTERN, QUORUM_PATTERN, quorumSize } from '../rules/collection.ts';
 import { isKey, KEY_FORM, version } from '../rules/version.ts';
-import type { Admitted } from './admission.ts';
-import { collectionFault } from './errors.ts';
+import { type Admitted, collectionFault } from './admission.ts';
 
 /** Longer bodies are read in parts. */
 const INLINE_BYTES_MAX = 16 * 1024;

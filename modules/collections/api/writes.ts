@@ -10,8 +10,7 @@ import { check } from '../replication/exchange.ts';
 import { SIBLINGS_MAX, write } from '../replication/quorum.ts';
 import { folderOf, hasDeparted, hasFolders, mayWrite } from '../rules/folders.ts';
 import { type Header, idOf, isPurge, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
-import { admit, type CollectionPorts } from './admission.ts';
-import { collectionFault } from './errors.ts';
+import { admit, type CollectionPorts, collectionFault } from './admission.ts';
 import { ACCESS_ERRORS, memberList, neededMembers, quorumText, tooFew } from './schemas.ts';
 
 /** Bodies that arrive in parts are kept in memory, so that nothing incomplete ever has to be erased from a disk. */

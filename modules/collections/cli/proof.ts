@@ -1,17 +1,25 @@
-/** Proofs of versions: the command that writes them, and what `quorate verify` shows. */
+/** Shows anchored versions to others: as proofs for `quorate verify`, and as disclosures for contracts and modules. */
 import { type Command, Option } from 'commander';
 import { sha256Hex } from '#crypto';
-import { contextOf, type ModuleCli, paragraph, readBytes, writeOutputFile } from '../../../cli/module.ts';
+import { contextOf, fieldTable, type ModuleCli, paragraph, readBytes, writeOutputFile } from '../../../cli/module.ts';
 import { normaliseUtf8 } from '../../../client/text/decode-text.ts';
 import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
-import { fromUtf8 } from '../../../ledger/types/bytes.ts';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { type Bytes, fromUtf8, toHex } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { CollectionClient } from '../client/collection.ts';
 import { parseProofFile, provedVersion } from '../client/proof.ts';
 import { isOfDocument } from '../client/versions.ts';
-import { chooseVersion, VERSION_OPTION, withAnchorHint } from './choice.ts';
-import { openCollection, type PrivateOptions, parseKey, withWallet } from './options.ts';
+import {
+  chooseVersion,
+  openCollection,
+  type PrivateOptions,
+  parseKey,
+  VERSION_OPTION,
+  withAnchorHint,
+  withWallet,
+} from './options.ts';
 
 const SHOWN_BYTES_MAX = 4_096;
 
@@ -69,3 +77,32 @@ export const verifyVersion: NonNullable<ModuleCli['verify']> = {
     };
   },
 };
+
+interface DisclosureOptions extends PrivateOptions {
+  readonly id?: string;
+  readonly base64?: true;
+}
+
+async function printDisclosure(name: string, key: string, options: DisclosureOptions, command: Command): Promise<void> {
+  const context = contextOf(command);
+  const collection = await openCollection(context, name, options);
+  const chosen = await chooseVersion(collection, parseKey(key), options.id);
+  const { version, body } = unwrap(withAnchorHint(await collection.disclosure(chosen)));
+  const textOf = (bytes: Bytes): string => (options.base64 ? toBase64(bytes) : `0x${toHex(bytes)}`);
+  const fields = { id: chosen.id, version: textOf(version), body: textOf(body) };
+  context.output.answer(fields, () => fieldTable(Object.entries(fields)));
+}
+
+export function registerDisclosure(group: Command): void {
+  withWallet(
+    group.command('disclosure <name> <key>').description('print an anchored value so that a contract can check it'),
+  )
+    .option(...VERSION_OPTION)
+    .option('--base64', 'print base64, for the payload of an operation (default: hex, for a contract)')
+    .addHelpText(
+      'after',
+      paragraph('This sends nothing. Once the body is in a transaction, every member can read the value for good.'),
+    )
+    .addHelpText('after', '\nExample:\n  quorate collection disclosure prices juice --wallet org0')
+    .action(printDisclosure);
+}

@@ -16,13 +16,15 @@ import { encode } from '../../../ledger/types/codec.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { VersionInfo } from '../client/versions.ts';
 import { SALT_BYTES, version as versionCodec } from '../rules/version.ts';
-import { chooseVersion, notFound, VERSION_OPTION } from './choice.ts';
 import {
+  chooseVersion,
+  notFound,
   openCollection,
   type PrivateOptions,
   parseKey,
   quorumOption,
   summaryOf,
+  VERSION_OPTION,
   versionFields,
   withWallet,
 } from './options.ts';

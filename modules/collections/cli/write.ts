@@ -13,9 +13,17 @@ import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/typ
 import type { CollectionClient, Written } from '../client/collection.ts';
 import { VALUE_BYTES_MAX } from '../rules/version.ts';
 import { type AnchorOptions, anchorVersion, paymentOf, withPayment } from './anchoring.ts';
-import { chooseVersion, notFound, VERSION_OPTION } from './choice.ts';
 import { eraseCopies } from './doc.ts';
-import { openCollection, type PrivateOptions, parseKey, quorumOption, withWallet } from './options.ts';
+import {
+  chooseVersion,
+  notFound,
+  openCollection,
+  type PrivateOptions,
+  parseKey,
+  quorumOption,
+  VERSION_OPTION,
+  withWallet,
+} from './options.ts';
 
 interface PutOptions extends AnchorOptions {
   readonly file?: string;

@@ -1,7 +1,10 @@
 /** Reads the state of addresses and contracts. */
 
 import * as v from 'valibot';
+import { aliases, evmAddressOf } from '../../../ledger/system/members/alias.ts';
+import { holdingIndex } from '../../../ledger/system/tokens/token.ts';
 import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
+import { ADDRESS_LENGTH, type Address } from '../../../ledger/types/address.ts';
 import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import {
   addressText,
@@ -18,19 +21,20 @@ import {
   presentPage,
   type StateEntry,
   type StateVersion,
+  showing,
+  text,
 } from '../../../node/module.ts';
-import { hexOf } from '../rules/addresses.ts';
+import { hexOf, keylessAccountOf, LEDGER_ADDRESS } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import { balanceAt } from '../rules/payments.ts';
 import { type Hex, NATIVE_CODE } from '../rules/port.ts';
 import { PREDEPLOYS } from '../rules/predeploys.ts';
 import { accountAt, codes, evmAccounts, memberOf, nonceOf, senders, slots } from '../rules/state.ts';
 import { isBuiltIn, ledgerTokenAt } from '../rules/world.ts';
-import type { BlockReference } from './block-names.ts';
+import { type BlockReference, STATE_ERRORS, stateAt } from './block-names.ts';
 import { freeNonce } from './pool.ts';
 import type { EvmPorts } from './ports.ts';
 import { address, blockReference, data, hash, lower, quantity, quantityOf } from './schemas.ts';
-import { STATE_ERRORS, stateAt } from './states.ts';
 
 const PREFIX = 'evm/account/';
 
@@ -144,6 +148,54 @@ export function stateMethods(ports: EvmPorts): Method[] {
         read(params.block, version =>
           wordOf(slots.get(version, lower(params.address), wordOf(lower(params.slot))) ?? 0n),
         ),
+    }),
+  ];
+}
+
+/** Entries of each kind. Anybody can pay addresses that begin alike. */
+const ENTRIES_MAX = 100;
+
+/** What the keyless accounts of all addresses with this beginning begin with. */
+function accountStartOf(start: Hex): string {
+  const lowest = keylessAccountOf(start.padEnd(42, '0') as Hex);
+  const highest = keylessAccountOf(start.padEnd(42, 'f') as Hex);
+  const differing = [...lowest].findIndex((character, at) => character !== highest[at]);
+  return differing < 0 ? lowest : lowest.slice(0, differing);
+}
+
+/** Finds addresses by their beginning, as lists show no more of them. */
+export function addressSearchMethods({ state }: EvmPorts): Method[] {
+  const keysWith = async (prefix: string): Promise<string[]> =>
+    (await state.list(prefix, null, ENTRIES_MAX, state.range().newest)).map(([key]) => key);
+
+  return [
+    method({
+      name: 'evm_findAddresses',
+      summary: 'Finds the addresses with a beginning that have code, have sent, are allowed or linked, or hold tokens.',
+      params: { start: showing('0x709979', text('0x and 4 to 40 hex digits', /^0x[\da-fA-F]{4,40}$/)) },
+      result: v.object({
+        addresses: v.array(address),
+        isComplete: note('false if there may be more: give a longer beginning.', v.boolean()),
+      }),
+      work: 'list',
+      async handler(params) {
+        const start = lower(params.start);
+        const held = holdingIndex.path('' as Address, '').slice(0, -1);
+        const [holding, ...known] = await Promise.all(
+          [held + accountStartOf(start), ...[evmAccounts, senders, aliases].map(entry => entry.path(start))].map(
+            keysWith,
+          ),
+        );
+        const candidates = [
+          LEDGER_ADDRESS,
+          ...holding!.map(key => evmAddressOf(key.slice(held.length, held.length + ADDRESS_LENGTH) as Address)),
+          ...known.flat().map(key => key.slice(key.lastIndexOf('/') + 1)),
+        ];
+        return ok({
+          addresses: [...new Set(candidates)].filter(each => each.startsWith(start)).sort(),
+          isComplete: [holding!, ...known].every(keys => keys.length < ENTRIES_MAX),
+        });
+      },
     }),
   ];
 }

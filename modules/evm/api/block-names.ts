@@ -1,15 +1,16 @@
-/** Finds final blocks by their number, tag or hash. */
-
+/** Finds final blocks, and the state after them, by their number, tag or hash. */
 import type * as v from 'valibot';
+import { Overlay } from '../../../ledger/state/overlay.ts';
 import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { genesisRules } from '../../../ledger/system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { IdentifiedHeader } from '../../../ledger/types/header.ts';
 import type { BlockId, Height } from '../../../ledger/types/ids.ts';
-import { fault, type ModulePorts, type NumberedFault } from '../../../node/module.ts';
+import { fault, type ModulePorts, type NumberedFault, type StateVersion } from '../../../node/module.ts';
 import { blockName } from '../indexes/past.ts';
 import { ethereumHash, genesisSummary, type Summary, summaries } from '../rules/headers.ts';
 import type { Hex } from '../rules/port.ts';
+import { installPredeploys } from '../rules/predeploys.ts';
 import { type blockReference, evmFault, lower } from './schemas.ts';
 
 export interface NamedBlock extends IdentifiedHeader {
@@ -79,4 +80,25 @@ export function finalHeightOf(ports: ModulePorts, reference?: BlockReference | n
   return height !== null && height <= ports.chain.finalHeight
     ? ok(height)
     : err(evmFault('header not found', 'name a block that this node has reached, or latest'));
+}
+
+export const STATE_ERRORS = ['EVM_REFUSED', 'PRUNED'] as const;
+
+export interface StateAt {
+  readonly height: Height;
+  readonly version: StateVersion;
+}
+
+export function stateAt(ports: ModulePorts, block?: BlockReference | null): Result<StateAt, Fault> {
+  const { past } = ports.state;
+  const found = finalHeightOf(ports, block);
+  if (!found.ok) return found;
+  const height = found.value;
+  if (height < past.oldest) return err(prunedHistory(ports, past.oldest));
+  const version = past.at(height);
+  if (height > 0 || genesisRules.get(version) === null) return ok({ height, version });
+  // The first block installs them, and tools must not depend on when that comes.
+  const installed = new Overlay(version);
+  installPredeploys(installed);
+  return ok({ height, version: { get: key => installed.get(key) } });
 }

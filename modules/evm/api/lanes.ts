@@ -1,4 +1,5 @@
 /** Gives the runs of clients their time: short ones at once, and long ones in slices, one after another. */
+
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
@@ -108,4 +109,24 @@ export class Lanes {
       if (usedMs > LONG_STEP_MS) return null;
     }
   }
+}
+
+const UNITS_MS: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 3.6e6 };
+const PART = /(\d{1,20}(?:\.\d{1,20})?)([nuµm]?s|m|h)/g;
+
+/** The option `timeout` of a trace, as Go writes it, such as `1m30s`. */
+export const GO_DURATION = new RegExp(`^(${PART.source}){1,6}$`);
+
+export const durationMs = (text: string): number =>
+  text.matchAll(PART).reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0);
+
+/** Only the time of the steps counts, and not that in which they wait for their turn. */
+export function* within<T>(timeoutMs: number, steps: Coroutine<Result<T, Fault>>): Coroutine<Result<T, Fault>> {
+  for (let usedMs = 0; usedMs < timeoutMs; yield) {
+    const began = performance.now();
+    const step = steps.next();
+    if (step.done) return step.value;
+    usedMs += performance.now() - began;
+  }
+  return err(evmFault('execution timeout', 'give a longer timeout, or none'));
 }

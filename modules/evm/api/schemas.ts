@@ -1,5 +1,4 @@
-/** The values of Ethereum's JSON-RPC API (github.com/ethereum/execution-apis). */
-
+/** The values and errors of Ethereum's JSON-RPC API (github.com/ethereum/execution-apis). */
 import * as v from 'valibot';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
@@ -7,6 +6,7 @@ import {
   addressText,
   annotated,
   extended,
+  moduleErrors,
   named,
   note,
   nullable,
@@ -14,7 +14,18 @@ import {
   transactionIdText,
 } from '../../../node/module.ts';
 import type { Hex } from '../rules/port.ts';
-import { ethereumFault } from './errors.ts';
+
+/** These have the numbers that Ethereum's tools know. */
+export const ethereumFault = moduleErrors({
+  EXECUTION_REVERTED: {
+    number: 3,
+    status: 400,
+    hint: 'decode data with the ABI of the contract',
+    // They expect nothing but the bytes there.
+    dataOf: ({ data }: Fault) => data?.output,
+  },
+  EVM_REFUSED: { number: -32000, status: 400, hint: 'modules/evm/README.md says what differs from Ethereum' },
+});
 
 export const quantityOf = (value: number | bigint): Hex => `0x${value.toString(16)}`;
 export const lower = (hex: string): Hex => hex.toLowerCase() as Hex;

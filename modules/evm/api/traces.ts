@@ -24,15 +24,13 @@ import { runsIn } from '../rules/events.ts';
 import type { Execution } from '../rules/execution.ts';
 import type { Hex } from '../rules/port.ts';
 import { transact, withGasUpTo } from '../rules/transact.ts';
-import { prunedHistory } from './block-names.ts';
-import { pacedReader } from './lanes.ts';
+import { prunedHistory, STATE_ERRORS } from './block-names.ts';
+import { durationMs, GO_DURATION, pacedReader } from './lanes.ts';
 import { overridesObject } from './overrides.ts';
 import type { EvmPorts } from './ports.ts';
 import { blockReference, callObject, evmFault, hash, lower, maybe } from './schemas.ts';
-import { STATE_ERRORS } from './states.ts';
 import { CallTracer } from './tracing/call-frames.ts';
 import { StructLogger } from './tracing/struct-logs.ts';
-import { durationMs, GO_DURATION } from './tracing/timeout.ts';
 import { findRun } from './transactions.ts';
 import { CALL_GAS_MAX, type Scene, type Trial, trialOf } from './trials.ts';
 

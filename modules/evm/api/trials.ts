@@ -1,4 +1,5 @@
 /** Runs messages for clients, on any state that the node has. Nothing is recorded. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type * as v from 'valibot';
 import { GAS_LIMITS_RUNS } from '../../../ledger/rules-version.ts';
@@ -20,13 +21,11 @@ import { linkAccount } from '../rules/link.ts';
 import { errorOutput } from '../rules/native/abi.ts';
 import type { Message, RunOptions, Tracer } from '../rules/port.ts';
 import { nonceOf } from '../rules/state.ts';
-import { type BlockReference, isTagOfNewest, namedBlockAt } from './block-names.ts';
-import { Lanes, pacedReader } from './lanes.ts';
+import { type BlockReference, isTagOfNewest, namedBlockAt, stateAt } from './block-names.ts';
+import { Lanes, pacedReader, within } from './lanes.ts';
 import { type Overrides, overridden } from './overrides.ts';
 import { unfitFault } from './refusals.ts';
 import { type callObject, evmFault, lower } from './schemas.ts';
-import { stateAt } from './states.ts';
-import { within } from './tracing/timeout.ts';
 
 /** The gas of `eth_call`, which is twice that of geth. */
 export const CALL_GAS_MAX = 100_000_000;

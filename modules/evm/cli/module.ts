@@ -2,8 +2,7 @@ import type { ModuleCli } from '../../../cli/module.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hex } from '../rules/port.ts';
 import { importAtCreation } from './import/command.ts';
-import { provableSlot, verifyRun } from './proof.ts';
-import { recordedIdOf } from './recorded-id.ts';
+import { provableSlot, recordedIdOf, verifyRun } from './proof.ts';
 
 export const evmCli: ModuleCli = {
   name: 'evm',

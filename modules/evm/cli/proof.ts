@@ -10,13 +10,24 @@ import {
   writeProof,
   writeStateProof,
 } from '../../../cli/module.ts';
+import type { EvmReceipt } from '../../../client/api.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
+import type { TransactionId } from '../../../ledger/types/ids.ts';
 import { runIn } from '../rules/events.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import { slots } from '../rules/state.ts';
 import { readAddress } from './addresses.ts';
 import { readArtifact } from './artifact.ts';
-import { recordedIdOf } from './recorded-id.ts';
+
+/** The id that an Ethereum transaction has on the ledger. Throws NOT_FOUND for the one that reports payments. */
+export function recordedIdOf({ quorateTransaction, transactionHash }: EvmReceipt): TransactionId {
+  if (!/^0+$/.test(quorateTransaction)) return quorateTransaction;
+  throw new FaultError({
+    code: 'NOT_FOUND',
+    message: `${transactionHash} only reports the payments of its block, and is no transaction of the ledger`,
+    hint: 'give the quorateTransaction of one of its logs',
+  });
+}
 
 function parseSlot(text: string): bigint {
   if (/^(\d{1,78}|0x[\da-f]{1,64})$/i.test(text) && BigInt(text) >> 256n === 0n) return BigInt(text);

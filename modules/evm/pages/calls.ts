@@ -22,9 +22,8 @@ import {
 import { tokenAt } from '../rules/addresses.ts';
 import { type RecordedRun, runsIn } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
-import { decodable } from './decodable.ts';
 import { addressLink, etherAmount, partyLink, tokenAmount } from './links.ts';
-import { allowanceText, approvalWords, logRow, transferWords } from './logs.ts';
+import { allowanceText, approvalWords, decodable, logRow, transferWords } from './logs.ts';
 
 const ADDRESS = '0{24}([\\da-f]{40})';
 const WORD = '([\\da-f]{64})';

@@ -1,4 +1,4 @@
-/** The page of a contract, or of another address of the EVM. */
+/** The list of contracts, and the page of a contract or of another address of the EVM. */
 
 import type { KnownTransaction, Methods } from '../../../client/api.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
@@ -21,6 +21,7 @@ import {
   type Names,
   nothing,
   PAGE_SIZE,
+  type PageHandler,
   type Part,
   page,
   pageUrl,
@@ -36,8 +37,24 @@ import {
   type UrlWith,
 } from '../../../explorer/module.ts';
 import { LEDGER_ADDRESS } from '../rules/addresses.ts';
-import { addressUrl } from './links.ts';
+import { addressLink, addressUrl } from './links.ts';
 import { logRow } from './logs.ts';
+
+/** The node counts the addresses that have only sent, too, and an entry takes no further call. */
+const ADDRESSES_PER_PAGE = 200;
+
+export const contracts: PageHandler = async (call, { cursor }) => {
+  const list = await call('evm_listContracts', { limit: ADDRESSES_PER_PAGE, cursor });
+  if (!list.ok) return list;
+  const { items, next } = list.value;
+  const shown = rows(items.map(({ address }) => ({ what: addressLink(address, html`${address}`), about: [] })));
+  return page(
+    'Contracts',
+    html`<h1>Contracts</h1>
+${shown ?? nothing(next, cursor === undefined ? 'No contract is deployed.' : 'There are no more.')}
+${pagination([['More', next && pageUrl('/contracts', { cursor: next })]])}`,
+  );
+};
 
 type ResultOf<M extends keyof Methods> = Methods[M]['result'];
 

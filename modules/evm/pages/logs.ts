@@ -1,9 +1,16 @@
 /** Shows logs. Without an ABI, only the events of the token standards are put into words. */
-import { type Html, html, link, type Part, type Row } from '../../../explorer/module.ts';
+import { type Html, html, link, type Part, placeholder, type Row } from '../../../explorer/module.ts';
+import { type Encoded, shortened } from '../client/encoded.ts';
 import { ZERO_ADDRESS } from '../rules/addresses.ts';
 import { APPROVAL_TOPIC, TRANSFER_TOPIC } from '../rules/native/token.ts';
-import { decodable } from './decodable.ts';
 import { addressLink, partyLink, tokenAmount } from './links.ts';
+
+/** Marks what an ABI could put into words. The module `sources` replaces it; otherwise `shown` stays. */
+export const decodable = (
+  kind: 'evmCall' | 'evmArguments' | 'evmRevert' | 'evmLog',
+  encoded: Encoded,
+  shown: Part,
+): Html => placeholder(kind, JSON.stringify(shortened(encoded)), shown);
 
 /** Eight words, with `0x`. */
 const DATA_SHOWN = 2 + 8 * 64;

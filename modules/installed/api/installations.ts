@@ -1,14 +1,12 @@
 /** Nodes tell each other which bundles they have, so that a vote can show it. Only what a peer says of itself is known. */
 import { statSync } from 'node:fs';
 import { type Bytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
-import type { Hash, PublicKey } from '../../../ledger/types/ids.ts';
-import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
+import { HASH_LENGTH, type Hash, type PublicKey } from '../../../ledger/types/ids.ts';
 import type { Service, ServicePorts } from '../../../node/module.ts';
 import { bundleFile, findInstalled, readInstalled } from '../bundle/folder.ts';
 import type { LoadedModule } from '../realm/load.ts';
-import { askPeer } from './ask-peer.ts';
 import { guardLateSignatures } from './late-signatures.ts';
-import { UnrecordedRuns } from './unrecorded-runs.ts';
+import { askPeer, UnrecordedRuns } from './unrecorded-runs.ts';
 
 export interface Installations extends Service {
   /** Returns null if this node lacks the bundle, or cannot use it. */

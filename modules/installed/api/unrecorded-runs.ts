@@ -1,4 +1,5 @@
 /** Finds the requests that have run under version 7 of the rules: in this node's blocks, or else in those of its peers. */
+
 import { moduleNameOf } from '../../../ledger/module/installed.ts';
 import { APPROVALS_RUN_ONCE, MODULES_INSTALLED } from '../../../ledger/rules-version.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
@@ -7,12 +8,21 @@ import { changedAt } from '../../../ledger/system/validators/proposal.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Codec, decode, encode, list, option, struct, text } from '../../../ledger/types/codec.ts';
-import { type Hash, type Height, hash, height } from '../../../ledger/types/ids.ts';
+import { type Hash, type Height, hash, height, type PublicKey } from '../../../ledger/types/ids.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import type { ServicePorts } from '../../../node/module.ts';
 import { signedKind } from '../rules/signers.ts';
-import { ANSWER_BYTES_MAX, askPeer } from './ask-peer.ts';
+
+const ANSWER_TIMEOUT_MS = 3_000;
+const ANSWER_BYTES_MAX = 65_536;
+
+/** Resolves to null if the peer does not answer, as one of an earlier release does not. */
+export async function askPeer({ request }: ServicePorts, peer: PublicKey, question: Bytes): Promise<Bytes | null> {
+  for await (const frame of request(peer, question, AbortSignal.timeout(ANSWER_TIMEOUT_MS), ANSWER_BYTES_MAX))
+    return frame.ok ? frame.value : null;
+  return null;
+}
 
 export interface Run {
   readonly height: Height;

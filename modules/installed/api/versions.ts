@@ -1,7 +1,7 @@
-/** The methods about which modules the network runs, and who has them. */
+/** The methods about which modules the network runs and who has them, and their queries. */
 import * as v from 'valibot';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
-import type { ModuleVersion } from '../../../ledger/module/installed.ts';
+import { type ModuleVersion, moduleNameOf, QUERY_NAME, QUERY_NAME_FORM } from '../../../ledger/module/installed.ts';
 import { activeSet } from '../../../ledger/system/validators/active-set.ts';
 import { activeModules, moduleVersions, scheduledModules } from '../../../ledger/system/validators/module-change.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
@@ -13,24 +13,46 @@ import {
   extended,
   fault,
   hashText,
+  heightNumber,
   keyText,
+  LEDGER_REFUSAL,
   type Method,
   type ModuleMethodPorts,
   memberText,
   memoryPage,
   method,
+  moduleErrors,
   named,
   note,
   nullable,
   pageObject,
   pageParams,
+  readVersion,
+  recentHeight,
   type StateVersion,
+  showing,
+  text,
   textLike,
   type ValueOf,
 } from '../../../node/module.ts';
-import { moduleFault } from './errors.ts';
+import type { QueryFailure } from '../realm/load.ts';
 import type { Installations } from './installations.ts';
 import { declarationsObject, exampleObject, moduleNameText, moduleObject, versionObject } from './schemas.ts';
+
+const moduleFault = moduleErrors({
+  MODULE_NOT_INSTALLED: {
+    number: LEDGER_REFUSAL,
+    status: 404,
+    hint: 'ask a node whose operator has installed it; quorate module list shows the hashes',
+  },
+  MODULE_CHANGED: {
+    number: LEDGER_REFUSAL,
+    status: 500,
+    hint: 'ask another node, and tell the operator of this one to install the bundle again',
+  },
+  QUERY_TOO_HEAVY: { number: LEDGER_REFUSAL, status: 400, hint: 'ask for less at once, such as a shorter page' },
+  QUERY_FAILED: { number: LEDGER_REFUSAL, status: 500, hint: 'tell the authors of the module' },
+});
 
 const POLL_COST = 20;
 
@@ -43,12 +65,12 @@ const namesIn = (view: StateVersion): string[] =>
     compareText,
   );
 
-export const unknownModule = (view: StateVersion, name: string): Fault =>
+const unknownModule = (view: StateVersion, name: string): Fault =>
   fault('NOT_FOUND', `the network runs no installed module ${name}`, {
     hint: didYouMean(name, namesIn(view), 'quorate module list shows the modules, and from which heights they run'),
   });
 
-export const lacking = (hash: string): Fault =>
+const lacking = (hash: string): Fault =>
   moduleFault('MODULE_NOT_INSTALLED', `this node has no bundle with the hash ${hash}`);
 
 export function versionMethods({ state, installations }: Ports): Method[] {
@@ -158,4 +180,52 @@ export const pollMethod = (ports: Ports): Method =>
       }));
       return ok({ validators: await Promise.all(polled) });
     },
+  });
+
+function faultOf({ code, message }: QueryFailure): Fault {
+  if (code === 'TOO_MUCH_WORK') return moduleFault('QUERY_TOO_HEAVY', message);
+  if (code === 'MODULE_FAILED') return moduleFault('QUERY_FAILED', message);
+  return fault('INVALID_PARAMS', message, {
+    hint: 'quorate module show lists the parameters',
+    data: { parameter: 'params' },
+  });
+}
+
+export const queryMethod = ({ chain, state, installations }: Ports): Method =>
+  method({
+    name: 'module_query',
+    summary: 'Answers a query of an installed module, from the state after a recent block.',
+    notes: ['`state_getProof` proves each of `keys` at that `height`. The answer follows from those values alone.'],
+    params: {
+      query: showing('counter.total', text(QUERY_NAME_FORM, QUERY_NAME)),
+      params: v.optional(note('As the query declares them; none by default.', showing({}, v.unknown()))),
+      height: recentHeight,
+    },
+    result: v.object({
+      result: showing({ total: '2' }, v.unknown()),
+      height: heightNumber,
+      keys: note('The keys of the state that the query has read.', v.array(textLike('counter/total'))),
+    }),
+    errors: ['NOT_FOUND', 'MODULE_NOT_INSTALLED', 'QUERY_TOO_HEAVY', 'QUERY_FAILED', 'PRUNED', 'NOT_FINAL_YET', 'BUSY'],
+    handler: ({ query, params = {}, height: wanted }, context) =>
+      readVersion(state, wanted, context, (view, height) => {
+        const name = moduleNameOf(query);
+        const version = activeModules.get(view)?.find(each => each.name === name);
+        if (version === undefined) return err(unknownModule(view, name));
+        const module = installations().find(version.hash);
+        if (module === null) return err(lacking(version.hash));
+        const names = module.declarations.queries.map(each => each.name);
+        if (!names.includes(query)) {
+          const hint = didYouMean(query, names, `it has ${names.join(', ') || 'none'}`);
+          return err(fault('NOT_FOUND', `the module ${name} has no query ${query}`, { hint }));
+        }
+        const keys: string[] = [];
+        function get(key: string): Uint8Array | null {
+          keys.push(key);
+          return view.get(key);
+        }
+        const { chainId, time } = chain.header(height)!.header;
+        const answer = module.query({ chainId, time, height, state: { get } }, query, params);
+        return answer.ok ? ok({ result: answer.value, height, keys }) : err(faultOf(answer.error));
+      }),
   });

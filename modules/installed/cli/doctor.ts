@@ -1,4 +1,5 @@
-/** What `quorate doctor` says about the bundles of a home. */
+/** What `quorate doctor` says about the bundles of a home: which the node needs, and whether it has them. */
+
 import {
   atFault,
   type Examination,
@@ -10,13 +11,55 @@ import {
   unknown,
   warning,
 } from '../../../cli/module.ts';
+import { everyItem } from '../../../client/reading/pages.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { installHint, isModuleFault, type ModuleVersion } from '../../../ledger/module/installed.ts';
-import type { Fault } from '../../../ledger/types/errors.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
+import { activeModules, moduleVersions, scheduledModules } from '../../../ledger/system/validators/module-change.ts';
+import { proposalsOfValidators } from '../../../ledger/system/validators/proposal.ts';
+import { type Fault, unwrap } from '../../../ledger/types/errors.ts';
+import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 import { bundleFile, readInstalled } from '../bundle/folder.ts';
 import { problemsOfBundle } from '../bundle/problems.ts';
 import { loadBundle } from '../realm/load.ts';
-import { type Need, needsAt, needsIn } from './needs.ts';
+
+export interface Need extends ModuleVersion {
+  readonly standing: 'running' | 'scheduled' | 'proposed' | 'earlier';
+}
+
+const needOf =
+  (standing: Need['standing']) =>
+  ({ name, hash, from }: Omit<ModuleVersion, 'hash'> & { readonly hash: string }): Need => ({
+    name,
+    hash: hash as Hash,
+    from,
+    standing,
+  });
+
+function needsIn(state: StateReader, now: Millis): Need[] {
+  const running = activeModules.get(state) ?? [];
+  const changes = Array.from(proposalsOfValidators(state, now).values(), ({ change }) => change);
+  return [
+    ...running.map(needOf('running')),
+    ...(scheduledModules.get(state) ?? []).map(needOf('scheduled')),
+    ...changes.filter(change => change.type === 'module').map(needOf('proposed')),
+    ...running.flatMap(({ name }) => moduleVersions.get(state, name)!.slice(0, -1)).map(needOf('earlier')),
+  ];
+}
+
+/** Throws the fault of a call that fails. */
+async function needsAt(rpc: Rpc): Promise<Need[]> {
+  // These first: one that is decided between the two calls is then in both answers, and not in neither.
+  const proposals = unwrap(await everyItem(rpc, 'validator_listProposals', {}));
+  const needs = proposals.flatMap(({ change }) => (change.type === 'module' ? needOf('proposed')(change) : []));
+  for (const { name } of unwrap(await everyItem(rpc, 'module_list', {}))) {
+    const { active, scheduled, versions } = unwrap(await rpc.call('module_get', { name }));
+    if (active !== null) needs.push(needOf('running')({ ...active, name }));
+    if (scheduled !== null) needs.push(needOf('scheduled')({ ...scheduled, name }));
+    needs.push(...versions.slice(0, -1).map(version => needOf('earlier')({ ...version, name })));
+  }
+  return needs;
+}
 
 const CHECK = 'modules';
 

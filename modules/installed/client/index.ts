@@ -20,5 +20,4 @@ export {
   query,
   type View,
 } from './definitions.ts';
-export { entryKey, verifyEntry } from './proof.ts';
-export { runQuery } from './query.ts';
+export { entryKey, runQuery, verifyEntry } from './proof.ts';

@@ -1,5 +1,7 @@
-/** Verifies proofs of what an installed module has stored, with the types of its entries. */
+/** Reads what an installed module has stored, with its types: by a query, or from a proof. */
+
 import { type StateDemand, verifyState } from '../../../client/proofs/state-proof.ts';
+import type { CallOptions, Rpc } from '../../../client/rpc/rpc.ts';
 import type { StateEntry } from '../../../ledger/module/entry.ts';
 import { type StoredValue, storedValue } from '../../../ledger/module/installed.ts';
 import { fromJson, Mismatch, toJson } from '../../../ledger/module/json.ts';
@@ -8,7 +10,7 @@ import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { type Shape, shapeOf } from '../../../ledger/types/shape.ts';
 import { escapeKey } from '../rules/declarations.ts';
-import type { Migration, Module } from './definitions.ts';
+import type { Migration, Module, Query } from './definitions.ts';
 
 export interface EntryDemand<T, K extends readonly unknown[]> extends StateDemand {
   /** Has the migrations of the entry. */
@@ -62,3 +64,24 @@ export function verifyEntry<T, K extends readonly unknown[]>(
 /** The key in the state, which `state_getProof` takes. Unlike `path`, it is escaped. */
 export const entryKey = <K extends readonly unknown[]>(entry: { path(...key: K): string }, ...key: K): string =>
   escapeKey(entry.path(...key));
+
+/** Asks a node a query of an installed module, with its types. Returns the faults of `module_query`, and BAD_ANSWER. */
+export async function runQuery<P, R>(
+  rpc: Rpc,
+  { name, params, result }: Query<P, R>,
+  given: NoInfer<P>,
+  options?: CallOptions,
+): Promise<Result<R, Fault>> {
+  const answer = await rpc.call('module_query', { query: name, params: toJson(shapeOf(params), given) }, options);
+  if (!answer.ok) return answer;
+  try {
+    return ok(fromJson(shapeOf(result), answer.value.result) as R);
+  } catch (error) {
+    if (!(error instanceof Mismatch)) throw error;
+    return err({
+      code: 'BAD_ANSWER',
+      message: `the result of ${name} is not as this program declares it: ${error.message}`,
+      hint: 'build the program with the version of the module that the network runs: see quorate module list',
+    });
+  }
+}

@@ -9,10 +9,8 @@ import {
   type Searcher,
 } from '../../../explorer/module.ts';
 import { moduleAccount } from '../rules/calls.ts';
-import { bundle } from './bundle.ts';
-import { entries } from './entries.ts';
 import { bundleUrl, moduleLink, moduleUrl } from './links.ts';
-import { module, modules } from './modules.ts';
+import { bundle, entries, module, modules } from './modules.ts';
 import { additionToTransaction, describeOperation, whyOnlySigned } from './transaction.ts';
 
 const listed = async (call: RpcCall): Promise<readonly InstalledModule[]> =>

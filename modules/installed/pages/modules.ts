@@ -1,5 +1,14 @@
-/** The list of installed modules, and the page of one. */
-import type { InstalledModule, ModuleVersion, ProposalState } from '../../../client/api.ts';
+/** The list of installed modules, and the pages of one: its versions, what it has stored, and its bundles. */
+import type {
+  InstalledModule,
+  Methods,
+  ModuleInstallation,
+  ModuleVersion,
+  Page,
+  ProposalState,
+} from '../../../client/api.ts';
+import { findModule } from '../../../client/reading/declarations.ts';
+import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import {
   accountUrl,
   balanceTable,
@@ -7,11 +16,18 @@ import {
   faultText,
   fetchNames,
   fetchWholeList,
+  fileName,
   html,
   link,
+  memberLink,
+  type Names,
+  notFound,
+  nothing,
+  PAGE_SIZE,
   type PageHandler,
   type Part,
   page,
+  pageUrl,
   pagination,
   paragraph,
   type Row,
@@ -22,11 +38,76 @@ import {
   table,
   transactionUrl,
 } from '../../../explorer/module.ts';
+import { type StoredValue, storedValue } from '../../../ledger/module/installed.ts';
+import { utf8 } from '../../../ledger/types/bytes.ts';
+import { decodeTrusted } from '../../../ledger/types/codec.ts';
+import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { shapeText } from '../client/shape-text.ts';
 import { moduleAccount } from '../rules/calls.ts';
-import type { Declarations } from '../rules/declarations.ts';
-import { declarationParts } from './declarations.ts';
-import { installationsPart, POLLS_MAX } from './installations.ts';
-import { bundleLink, bundleUrl, moduleLink } from './links.ts';
+import { type Declarations, type DeclaredEntry, prefixOf } from '../rules/declarations.ts';
+import { bundleLink, bundleUrl, entriesUrl, moduleLink } from './links.ts';
+import { valuePart } from './values.ts';
+
+const rowOf = (name: Part, text: string, ...types: readonly string[]): Row => ({
+  what: html`<strong>${name}</strong> <bdi>${text}</bdi>`,
+  about: types.filter(type => type !== '').map(type => html`<code>${type}</code>`),
+});
+
+const listOf = (title: string, items: readonly Row[]): Part =>
+  items.length === 0 ? null : section(title, rows(items));
+
+/** Only the version that runs tells what is stored now. */
+function declarationParts(declared: Declarations, isRunning: boolean): Part {
+  const operations = declared.operations.map(({ kind, text, payload, hasSigners }) =>
+    rowOf(kind, `${text}${hasSigners ? ' Several members have to send it.' : ''}`, shapeText(payload)),
+  );
+  const queries = declared.queries.map(({ name, text, params, result }) =>
+    rowOf(name, text, `${shapeText(params)} → ${shapeText(result)}`),
+  );
+  const entries = declared.state.map(({ key, text, value }) =>
+    rowOf(isRunning ? link(entriesUrl(declared.name, key), key) : key, text, shapeText(value)),
+  );
+  const events = Object.entries(declared.events).map(([kind, attributes]) =>
+    rowOf(kind, '', ...Object.entries(attributes).map(([name, type]) => `${name}: ${type}`)),
+  );
+  const refusals = Object.entries(declared.refusals).map(([code, text]) => rowOf(code, text));
+  const tables = declared.tables.map(({ name, text, events: kinds }) => rowOf(name, text, ...kinds));
+  return [
+    listOf('Stored entries', entries),
+    listOf('Operations', operations),
+    listOf('Queries', queries),
+    listOf('Events', events),
+    listOf('Refusals', refusals),
+    listOf('Tables', tables),
+  ];
+}
+
+/** Each poll counts as 20 calls. */
+export const POLLS_MAX = 4;
+
+type Poll = Result<Methods['module_pollInstallations']['result'], Fault>;
+
+function stateOf({ isInstalled }: ModuleInstallation): Part {
+  if (isInstalled === null) return html`<span class="doubt">no answer</span>`;
+  return isInstalled ? html`<span class="good">installed</span>` : faultText('not installed');
+}
+
+/** Which validators have installed a bundle that is proposed or scheduled. */
+export const installationsPart = (hash: string, poll: Poll, names: Names): Part => [
+  html`<p>A node that has not installed the bundle ${bundleLink(hash)} stops before the first block that runs it.</p>`,
+  renderResult(poll, ({ validators }) =>
+    table<ModuleInstallation>(
+      'Installations',
+      [
+        { name: 'Validator', cell: ({ name }) => name },
+        { name: 'Member', cell: ({ member }) => memberLink(names, member) },
+        { name: 'Voting power', isNumber: true, cell: ({ power }) => power },
+        { name: 'Bundle', cell: stateOf },
+      ],
+      validators,
+    ),
+  ),
+];
 
 export interface Proposed {
   readonly proposal: string;
@@ -119,5 +200,77 @@ ${section('Versions', versionTable(found.value, versions))}
 ${proposedPart(proposed)}${await Promise.all(installations)}
 ${section('Balances', held)}
 ${declarations && declarationParts(declarations as Declarations, true)}`,
+  );
+};
+
+/** With `as=file`, it comes as the file that `quorate module install` takes. */
+export const bundle: PageHandler = async (call, { hash = '', as }) => {
+  const found = await call('module_getBundle', { hash });
+  if (!found.ok) return found;
+  const { bundle: source, declarations } = found.value;
+  const { name } = declarations;
+  if (as === 'file') return ok({ type: 'file', name: `${fileName(name, hash.slice(0, 8))}.js`, bytes: utf8(source) });
+  const known = await findModule(call, name);
+  if (!known.ok) return known;
+  const { active = null, scheduled = null, versions = [] } = known.value ?? {};
+  const states: readonly (readonly [boolean, string])[] = [
+    [active?.hash === hash, 'The network runs it.'],
+    [scheduled?.hash === hash, `The network runs it from block ${scheduled?.from} on.`],
+    [versions.some(version => version.hash === hash), 'Another version has replaced it.'],
+  ];
+  const state = states.find(([holds]) => holds)?.[1] ?? 'The validators have not admitted it.';
+  return page(
+    `Bundle of ${name}`,
+    html`<h1>Bundle of the module ${known.value === null ? name : moduleLink(name)}</h1>
+<p><code>${hash}</code></p>
+<p class="state">${state}</p>
+${pagination([['Download', pageUrl(bundleUrl(hash), { as: 'file' })]])}
+${section('Source', html`<pre>\n${source}</pre>`)}
+${declarationParts(declarations as Declarations, false)}`,
+  );
+};
+
+/** Other keys can begin with a single one, so that is not listed by its prefix. */
+async function fetchEntries(
+  call: RpcCall,
+  form: string,
+  cursor: string | undefined,
+): Promise<Result<Page<{ readonly key: string; readonly value: string }>, Fault>> {
+  if (form.includes('<')) return call('state_list', { prefix: prefixOf(form), limit: PAGE_SIZE, cursor });
+  const found = await call('state_get', { key: form });
+  if (!found.ok) return found;
+  const { key, value } = found.value;
+  return ok({ items: value === null ? [] : [{ key, value }], next: null });
+}
+
+function entryRow(key: string, { migrations, value }: StoredValue, declared: DeclaredEntry, names: Names): Row {
+  const shape = [...declared.earlier, declared.value][migrations];
+  return {
+    what: html`<code><bdi>${decodeURIComponent(key)}</bdi></code><div>${valuePart(value, shape, names)}</div>`,
+    about: [
+      migrations < declared.earlier.length
+        ? 'as an earlier version wrote it; the module converts it when it reads it'
+        : null,
+    ],
+  };
+}
+
+export const entries: PageHandler = async (call, { name = '', form = '', cursor }) => {
+  const found = await call('module_get', { name });
+  if (!found.ok) return found;
+  const declared = (found.value.declarations as Declarations | null)?.state.find(({ key }) => key === form);
+  if (declared === undefined)
+    return notFound(`the module ${name} declares no such entry`, 'its page lists the entries');
+  const listed = await fetchEntries(call, form, cursor);
+  if (!listed.ok) return listed;
+  const { items, next } = listed.value;
+  const stored = items.map(({ value }) => decodeTrusted(storedValue, decodeResponseBase64(value)));
+  const names = await fetchNames(call, stored);
+  return page(
+    form,
+    html`<h1>${form} <small>of the module ${moduleLink(name)}</small></h1>
+<p><bdi>${declared.text}</bdi></p>
+${rows(items.map(({ key }, i) => entryRow(key, stored[i]!, declared, names))) ?? nothing(next, 'Nothing is stored.')}
+${pagination([['More', next && entriesUrl(name, form, next)]])}`,
   );
 };

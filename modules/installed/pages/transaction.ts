@@ -19,9 +19,8 @@ import { isOfInstalledModule, moduleNameOf } from '../../../ledger/module/instal
 import type { JsonRecord } from '../../../ledger/types/json-value.ts';
 import type { Shape } from '../../../ledger/types/shape.ts';
 import { signedKind } from '../rules/signers.ts';
-import { installationsPart, POLLS_MAX } from './installations.ts';
 import { moduleLink } from './links.ts';
-import { fetchProposed } from './modules.ts';
+import { fetchProposed, installationsPart, POLLS_MAX } from './modules.ts';
 import { attributeParts, fieldFacts } from './values.ts';
 
 /** A receipt may have thousands. The transaction as JSON has all. */

@@ -1,12 +1,56 @@
-/** The tables that installed modules declare. */
+/** The tables that installed modules declare, and which blocks each needs, so that an export reads few again. */
+import { sha256Hex } from '#crypto';
+import type { ModuleDeclarations } from '../../../client/api.ts';
 import type { AskNode, Table, TableSource } from '../../../client/module-tables.ts';
-import { declaredVersions } from '../../../client/reading/declarations.ts';
+import { type DeclaredVersion, declaredVersions } from '../../../client/reading/declarations.ts';
 import { decodeEntry } from '../../../client/reading/state-reader.ts';
 import { activeModules } from '../../../ledger/system/validators/module-change.ts';
+import { compareText, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import { historyOf, layoutIn, versionOf } from './history.ts';
+import { columnsOf } from '../rules/declarations.ts';
 import { tableName } from './names.ts';
-import { rowsOf } from './rows.ts';
+import { type Layout, rowsOf } from './rows.ts';
+
+/** So that it is a safe integer. */
+const VERSION_DIGITS = 13;
+
+function layoutIn(declarations: ModuleDeclarations, name: string): Layout | null {
+  const table = declarations.tables.find(each => each.name === name);
+  return table === undefined ? null : { ...table, types: columnsOf(table, declarations) };
+}
+
+/** It needs no earlier bundle, so it is the same whichever node is asked. */
+function versionOf({ key, events, deletedBy, types }: Layout): number {
+  const columns = Object.entries(types).map(String);
+  const text = JSON.stringify([key, ...[events, deletedBy, columns].map(names => names.toSorted(compareText))]);
+  return Number.parseInt(sha256Hex(utf8(text)).slice(0, VERSION_DIGITS), 16);
+}
+
+/** What a layout makes of the events that one version emits. */
+function effectOf({ key, events, deletedBy, types }: Layout, emitting: ModuleDeclarations): string {
+  const effects = Object.entries(emitting.events).map(([kind, attributes]) =>
+    events.includes(kind) ? Object.keys(attributes).map(name => types[name]) : deletedBy.includes(kind),
+  );
+  return JSON.stringify([key, effects]);
+}
+
+/** `versions` are those that have come into force, the oldest first. One that the node lacks may have emitted anything. */
+function historyOf(name: string, layout: Layout, versions: readonly DeclaredVersion[]): NonNullable<Table['declared']> {
+  const kinds = [...layout.events, ...layout.deletedBy];
+  const first = versions.find(
+    ({ declarations }) => declarations === null || kinds.some(kind => Object.hasOwn(declarations.events, kind)),
+  )!;
+  const sameUntil = new Map<number, number>();
+  for (const { declarations } of versions) {
+    const earlier = declarations && layoutIn(declarations, name);
+    if (earlier === null || sameUntil.has(versionOf(earlier))) continue;
+    const differing = versions.find(
+      ({ declarations: emitting }) => emitting === null || effectOf(earlier, emitting) !== effectOf(layout, emitting),
+    );
+    sameUntil.set(versionOf(earlier), (differing?.from ?? Number.POSITIVE_INFINITY) - 1);
+  }
+  return { firstHeight: first.from, sameUntil };
+}
 
 async function tablesOfModule(call: AskNode, module: string, taken: ReadonlySet<string>): Promise<Table[]> {
   const known = unwrap(await call('module_get', { name: module }));

@@ -8,8 +8,7 @@ import type { Hex } from '../../evm/rules/port.ts';
 import { type Contract, type Contracts, solidityErrors } from './contracts.ts';
 import { eventKey, type Item } from './interface.ts';
 import type { decodedObject } from './schemas.ts';
-import type { Place } from './standards.ts';
-import { Units } from './units.ts';
+import { type Place, Units } from './units.ts';
 import { type Argument, textOf, Wording } from './words.ts';
 
 type Decoded = ValueOf<typeof decodedObject>;

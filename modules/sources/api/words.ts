@@ -7,8 +7,7 @@ import type { Hex } from '../../evm/rules/port.ts';
 import { memberOf } from '../../evm/rules/state.ts';
 import type { Contract, Contracts } from './contracts.ts';
 import type { argumentObject, wordObject } from './schemas.ts';
-import type { Meaning } from './standards.ts';
-import { amountText, type Units } from './units.ts';
+import { amountText, type Meaning, type Units } from './units.ts';
 
 type Word = ValueOf<typeof wordObject>;
 export type Argument = ValueOf<typeof argumentObject>;

@@ -14,7 +14,7 @@ import { publish } from '../rules/publish.ts';
 import { PART_BYTES_MAX, parts } from '../rules/state.ts';
 import { store } from '../rules/store.ts';
 import type { Creation } from '../rules/vouching.ts';
-import type { Files } from './files.ts';
+import type { Files } from './prepare.ts';
 
 /** Two of these fit into a transaction of the default size. */
 const PART_BYTES = PART_BYTES_MAX - 1_024;

@@ -1,7 +1,17 @@
-/** Shows decoded values. All of them are users' text, which `html` escapes. */
-import type { Decoded, DecodedArgument, DecodedWord } from '../../../client/api.ts';
-import { type Fact, facts, type Html, html, joined, type Part, timeElement } from '../../../explorer/module.ts';
-import { partyLink, tokenAmount } from '../../evm/pages/links.ts';
+/** Shows decoded values, and the view functions of a contract. All of it is users' text, which `html` escapes. */
+import type { ContractView, Decoded, DecodedArgument, DecodedWord } from '../../../client/api.ts';
+import {
+  type Fact,
+  facts,
+  type Html,
+  html,
+  joined,
+  type PageHandler,
+  type Part,
+  page,
+  timeElement,
+} from '../../../explorer/module.ts';
+import { addressLink, addressUrl, partyLink, tokenAmount } from '../../evm/pages/links.ts';
 
 /** Of one line. The page of the transaction has more. */
 const LINE_LENGTH_MAX = 300;
@@ -12,7 +22,7 @@ function wordPart({ type, text, value, token }: DecodedWord): Part {
   return type === 'time' ? timeElement(text) : text;
 }
 
-export const valuePart = ({ words }: DecodedArgument): Html => html`<bdi>${words.map(wordPart)}</bdi>`;
+const valuePart = ({ words }: DecodedArgument): Html => html`<bdi>${words.map(wordPart)}</bdi>`;
 
 /** A function, and each of its arguments on a line. */
 export function callFacts({ name, arguments: given }: Decoded): Part {
@@ -36,3 +46,47 @@ export function decodedLine({ name, arguments: given }: Decoded): Html {
   if (given?.length !== shown.length) shown.push('…');
   return html`<b>${name}</b>(${joined(shown)})`;
 }
+
+/** The most that a node takes. */
+const INPUTS_MAX = 32;
+
+function resultPart({ results, failure }: ContractView): Part {
+  if (results === null) return html`<span class="doubt">No result: <bdi>${failure}</bdi></span>`;
+  if (results.length === 0) return 'nothing';
+  const named = results.length > 1;
+  return joined(results.map(result => [named && result.name ? `${result.name}: ` : null, valuePart(result)]));
+}
+
+function form(address: string, { signature, inputs }: ContractView, given: readonly string[] = []): Html {
+  const fields = inputs.map(
+    ({ name, type }, at) =>
+      html`<label>${name || type}\
+<input name="a${at}" value="${given[at] ?? ''}" placeholder="${type}" maxlength="1000"></label>`,
+  );
+  return html`<form class="filters" action="${addressUrl(address)}/view">\
+<input type="hidden" name="function" value="${signature}">${fields}<button>Show</button></form>`;
+}
+
+/** Null if it has none. */
+export function viewList(address: string, views: readonly ContractView[]): Part {
+  const results = views.filter(({ inputs }) => inputs.length === 0);
+  const forms = views.filter(({ inputs }) => inputs.length > 0 && inputs.length <= INPUTS_MAX);
+  return facts([
+    ...results.map((view): Fact => [view.name, resultPart(view)]),
+    ...forms.map((view): Fact => [view.name, form(address, view)]),
+  ]);
+}
+
+/** The arguments are `a0`, `a1` and so on. */
+export const view: PageHandler = async (call, query) => {
+  const { address = '', function: signature = '' } = query;
+  const given = Array.from({ length: INPUTS_MAX }, (_, at) => query[`a${at}`]).filter(text => text !== undefined);
+  const answer = await call('sources_callView', { address, signature, arguments: given });
+  if (!answer.ok) return answer;
+  return page(
+    `${answer.value.name} of ${address}`,
+    html`<h1><b>${answer.value.name}</b> of ${addressLink(address)}</h1>
+${form(address, answer.value, given)}
+${facts([['Result', resultPart(answer.value)]])}`,
+  );
+};

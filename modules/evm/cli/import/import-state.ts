@@ -1,11 +1,15 @@
 /** Imports the state of an Ethereum network into a genesis. Import this file dynamically: it loads the machine. */
+
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import {
+  badCsv,
   type Fields,
   homeWithData,
   type Output,
+  readLossyText,
+  readTable,
   readText,
   replaceLargeFile,
   stateFileOf,
@@ -18,14 +22,15 @@ import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { numericChainId } from '../../rules/addresses.ts';
-import { NONCE_MAX } from '../../rules/port.ts';
+import { type Hex, NONCE_MAX } from '../../rules/port.ts';
+import { hasRightChecksum } from '../abi.ts';
 import type { DumpedAccount } from './account.ts';
-import { readAddressList } from './address-list.ts';
-import { checkedRootOf } from './completeness.ts';
 import { type Conversion, convert } from './conversion.ts';
 import { type Dump, readDump } from './dump.ts';
+import { noPreimages, PREIMAGES_HINT } from './faults.ts';
 import { type GenesisFile, supplyIn, withImport } from './genesis-update.ts';
-import type { ImportOptions } from './options.ts';
+import { type ImportOptions, isEthereumAddress } from './options.ts';
+import { stateRootOf, storageRootOf } from './state-root.ts';
 
 /**
  * Writes the state file, and then the genesis that names it, so that an interruption leaves the genesis as it was. The
@@ -154,3 +159,55 @@ const importedAlready = (path: string): FaultError =>
     message: `${path} has an import of another dump, or with other options`,
     hint: 'begin again with a copy of the genesis from before that import',
   });
+
+/** Reads a file with an address on each line, or a table with the column `address`. Throws BAD_CSV. */
+function readAddressList(path: string): Hex[] {
+  const { rows } = readTable(readLossyText(path), {
+    columns: ['address'],
+    isEntry: ({ address }) => /^0x|[\da-f]{30}/i.test(address),
+    isHeaderOptional: true,
+  });
+  // An export that has failed leaves such a file, and its holders could not send.
+  if (rows.length === 0) throw badCsv(`${path} has no addresses`, 'write one on each line, or leave out --addresses');
+  return rows.map(({ address, line }) => {
+    if (isEthereumAddress(address) && hasRightChecksum(address)) return address.toLowerCase() as Hex;
+    throw badCsv(`${path}: line ${line} has no address with a right checksum`, 'write 0x and 40 hex digits');
+  });
+}
+
+const SLOTS_PER_REPORT = 4_096;
+
+/**
+ * Checks that a dump is whole: geth leaves out what it has no preimage for, and says so only in its log.
+ * Returns the state root, after comparing it and the storage roots with those that the dump states. `onChecked` is
+ * told how many slots are done. Throws DUMP_INCOMPLETE and DUMP_WITHOUT_PREIMAGES.
+ */
+function checkedRootOf({ accounts, root: stated }: Dump, onChecked: (slots: number) => void): Hex {
+  let checked = 0;
+  const countSlot = (): void => {
+    if (++checked % SLOTS_PER_REPORT === 0) onChecked(checked);
+  };
+
+  function checkedStorageRoot({ address, slots, storageRoot }: DumpedAccount): Hex {
+    if (storageRoot !== null && stated === null)
+      throw incomplete('the dump lacks its first line, which has its root', 'write or copy it again');
+    const root = storageRootOf(slots, countSlot);
+    if (root === (storageRoot ?? root)) return root;
+    throw incomplete(
+      `the ${slots.length} slots of ${address} do not give the storage root that the dump states`,
+      `run geth dump without --nostorage; if you did, it does not know the keys of all slots: ${PREIMAGES_HINT}`,
+    );
+  }
+
+  const root = stateRootOf(accounts.values(), checkedStorageRoot);
+  if (root === (stated ?? root)) return root;
+  if (accounts.size === 0) throw noPreimages('the addresses of all accounts');
+  throw incomplete(
+    `the ${accounts.size} accounts give the state root ${root}, but the dump states ${stated}`,
+    'if the file is cut off, run geth dump again, without --start and --limit; ' +
+      `otherwise geth does not know all addresses: ${PREIMAGES_HINT}`,
+  );
+}
+
+const incomplete = (message: string, hint: string): FaultError =>
+  new FaultError({ code: 'DUMP_INCOMPLETE', message, hint });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { concat, createPublicClient, http, pad } from 'viem';
 import { expect, it, onTestFinished } from 'vitest';
 import { rpcUrlOf } from '../../../../cli/network/directory.ts';
-import { lastBlockOf } from '../../../../modules/evm/cli/import/block-number.ts';
+import { lastBlockOf } from '../../../../modules/evm/cli/import/conversion.ts';
 import { bytesOf } from '../../../../modules/evm/rules/addresses.ts';
 import { loadGenesis } from '../../../../node/home/home.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
