@@ -51,7 +51,8 @@ export interface Admitted extends Collection {
 export const unknownCollection = (name: string): Fault =>
   fault('NOT_FOUND', `there is no collection ${name}`, { hint: 'see quorate collection list' });
 
-const refused = (why: string) => err(collectionFault('ACCESS_REFUSED', why));
+const refused = (why: string, hint?: string) => err(collectionFault('ACCESS_REFUSED', why, hint ? { hint } : {}));
+const notReplica = (why: string, hint?: string) => err(collectionFault('NOT_A_REPLICA', why, hint ? { hint } : {}));
 
 const confirmHint = (member: MemberId, subject: string): string =>
   `if it is theirs, a manager of ${member} runs quorate collection confirm ${subject}`;
@@ -60,25 +61,22 @@ const confirmHint = (member: MemberId, subject: string): string =>
 async function asReplica(host: Host, name: string, { members }: Collection): Promise<Result<Readers, Fault>> {
   const member = host.member();
   if (member === null || !members.includes(member))
-    return err(collectionFault('NOT_A_REPLICA', `this node does not keep ${name}: those of ${members.join(', ')} do`));
+    return notReplica(`this node does not keep ${name}: those of ${members.join(', ')} do`);
   const readers = await host.readers(name);
   if (!readers.knows(name))
     return err(
       fault('BUSY', `this node is still reading the blocks that say who is in ${name}`, { hint: 'try again later' }),
     );
   if (!readers.membersOf(name).includes(member))
-    return err(
-      collectionFault(
-        'NOT_A_REPLICA',
-        `${member} has joined ${name} with the consent of a manager that is not confirmed`,
-        {
-          hint: `the other members remove ${member}, and add it again if they want it`,
-        },
-      ),
+    return notReplica(
+      `${member} has joined ${name} with the consent of a manager that is not confirmed`,
+      `the other members remove ${member}, and add it again if they want it`,
     );
   if (readers.isConfirmed(name, host.nodeKey, member)) return ok(readers);
-  const hint = confirmHint(member, publicKeyText(host.nodeKey));
-  return err(collectionFault('NOT_A_REPLICA', `${member} has not confirmed this node as its own`, { hint }));
+  return notReplica(
+    `${member} has not confirmed this node as its own`,
+    confirmHint(member, publicKeyText(host.nodeKey)),
+  );
 }
 
 /** For an account whose signature by `key` is valid. */
@@ -102,8 +100,7 @@ export async function admit(
   if (!members.includes(member)) return refused(`${member} is not in the collection ${name}`);
   if (!readers.ok) return readers;
   if (readers.value.isConfirmed(name, address, member)) return ok({ ...collection, members, name, member });
-  const hint = confirmHint(member, address);
-  return err(collectionFault('ACCESS_REFUSED', `${member} has not confirmed ${address} as its own account`, { hint }));
+  return refused(`${member} has not confirmed ${address} as its own account`, confirmHint(member, address));
 }
 
 export async function admitReader(ports: CollectionPorts, access: string): Promise<Result<Admitted, Fault>> {

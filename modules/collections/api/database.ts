@@ -1,4 +1,4 @@
-/** A replica's store in LevelDB. After a failed write it is opened again, so a full disk does not stop the node. */
+/** A replica's database, in the store of its service. After a failed write it is opened again, so a full disk does not stop the node. */
 
 import type { ModuleState } from '../../../ledger/module/operation.ts';
 import { Overlay, type StateReader } from '../../../ledger/state/overlay.ts';
@@ -13,11 +13,11 @@ import { dotOf } from '../rules/version.ts';
 
 const FORMAT = 2;
 const FORMAT_KEY = utf8('mformat');
-/** So many waiting changes share a sync. */
+/** The most waiting changes that share a sync. */
 const GROUP_MAX = 64;
 const MIGRATION_PAGE = 256;
 
-/** The effects of `replication/replica.ts` of these names. */
+/** `list`, `commit` and `shred` perform the effects with those names in `replication/replica.ts`. */
 export interface Database extends StateReader {
   /** Must be awaited before `get` and `list`: the store is closed for a while after a failed write. */
   ready(): Promise<void>;

@@ -8,7 +8,7 @@ import type { Millis } from '../../../ledger/types/ids.ts';
 import { IDS_MAX, KEYS_MAX } from '../replication/messages.ts';
 import { type Ask, type Asker, timeLimitOf } from './requests.ts';
 
-/** As many as may be open to a peer. Further questions wait for a group. */
+/** The requests that may be open to a peer. Further questions wait for a group. */
 const OPEN_MAX = 2;
 /** A small write must not wait for many large ones. */
 const GROUP_BYTES_MAX = 256 * 1024;
@@ -75,8 +75,7 @@ export function withGroups(ask: Asker, knowsCurrents: () => boolean): Asker {
     const { type, collection } = effect.question;
     if (effect.isRepair || !(type === 'offer' || (type === 'current' && knowsCurrents()))) return ask(effect);
     const name = `${type} ${effect.peer} ${collection}`;
-    const line = lines.get(name) ?? { waiting: [], open: 0 };
-    lines.set(name, line);
+    const line = lines.getOrInsertComputed(name, () => ({ waiting: [], open: 0 }));
     const deadline = performance.now() + timeLimitOf(effect);
     const waiting = { effect, deadline, ...Promise.withResolvers<readonly Bytes[]>() };
     line.waiting.push(waiting);

@@ -27,7 +27,7 @@ const TABLE = 'r';
 const PAGE = 1_000;
 /** The most blocks that a call follows itself. A node that is further behind catches up before it serves anybody. */
 const BLOCKS_AT_ONCE = 256;
-/** Without a change, the progress is saved after so many blocks. */
+/** The most blocks between two saves of the progress. */
 const SAVED_BLOCKS = 1_000;
 
 /** `isOver`: no more blocks have to be followed, because the state now records what they would tell. */

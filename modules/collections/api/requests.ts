@@ -9,7 +9,7 @@ import { question } from '../replication/messages.ts';
 import type { Effect } from '../replication/replica.ts';
 import { BYTES_PER_MS_MIN, VALUE_BYTES_MAX } from '../rules/version.ts';
 
-/** A request ends if no large frame comes for this long, and longer by what the peer has to fetch at the slowest rate. */
+/** A request ends after this long without a large frame, plus the time for the peer to fetch at the slowest rate. */
 const IDLE_MS = 5_000;
 const ANSWER_BYTES_MAX = VALUE_BYTES_MAX + 2 * 1024 * 1024;
 const FRAMES_MAX = 512;
@@ -38,7 +38,9 @@ export function createAsker({ request, config }: ServicePorts, stopped: AbortSig
     const frames: Bytes[] = [];
     await (effect.question.type === 'offer' ? offers : others)({ caller: peer, signal }, async () => {
       for await (const frame of request(peer, encode(question, effect.question), signal, ANSWER_BYTES_MAX)) {
-        if (!frame.ok || frames.push(frame.value) === FRAMES_MAX) break;
+        if (!frame.ok) break;
+        frames.push(frame.value);
+        if (frames.length === FRAMES_MAX) break;
         if (isRepair) repairs.borrow(frame.value.length);
         // Tiny frames must not keep a request open.
         if (frame.value.length >= (IDLE_MS * BYTES_PER_MS_MIN) / 2) timer.refresh();

@@ -63,21 +63,12 @@ export function neededMembers(
   fallback: string,
 ): Result<number, Fault> {
   const needed = quorumSize(given ?? fallback, members.length);
-  return given === undefined || needed <= members.length
-    ? ok(Math.min(needed, members.length))
-    : err(
-        fault('INVALID_PARAMS', `a quorum of ${needed} is more than the ${members.length} members of the collection`, {
-          hint: 'give a lower one',
-          data: { parameter: 'quorum' },
-        }),
-      );
+  if (given === undefined || needed <= members.length) return ok(Math.min(needed, members.length));
+  const message = `a quorum of ${needed} is more than the ${members.length} members of the collection`;
+  return err(fault('INVALID_PARAMS', message, { hint: 'give a lower one', data: { parameter: 'quorum' } }));
 }
 
-export const tooFew = (answered: readonly MemberId[], needed: number, what: string, data: object = {}): Fault =>
-  collectionFault(
-    'TOO_FEW_REPLICAS',
-    `${answered.length} of the ${needed} members that are needed ${what}: ${answered.join(', ')}`,
-    {
-      data: { answered, needed, ...data },
-    },
-  );
+export function tooFew(answered: readonly MemberId[], needed: number, what: string, data: object = {}): Fault {
+  const message = `${answered.length} of the ${needed} members that are needed ${what}: ${answered.join(', ')}`;
+  return collectionFault('TOO_FEW_REPLICAS', message, { data: { answered, needed, ...data } });
+}

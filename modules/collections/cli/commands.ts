@@ -30,7 +30,7 @@ import type { Operation } from '../../../ledger/types/transaction.ts';
 import { MEMBERS_MAX } from '../rules/collection.ts';
 import { consent, create, createWithFolders } from '../rules/membership.ts';
 import { parseName, quorumOption } from './options.ts';
-import { registerDisclosure, registerProof } from './proof.ts';
+import { registerProof } from './proof.ts';
 import { registerReads } from './read.ts';
 import { registerWrites } from './write.ts';
 
@@ -177,13 +177,9 @@ function registerConfirm(collection: Command): void {
 
 export function registerCollection(program: Command): void {
   const group = program.command('collection').description('keep private data on the nodes of some members only');
-  for (const register of [
-    registerMembers,
-    registerConfirm,
-    registerWrites,
-    registerReads,
-    registerProof,
-    registerDisclosure,
-  ])
-    register(group);
+  registerMembers(group);
+  registerConfirm(group);
+  registerWrites(group);
+  registerReads(group);
+  registerProof(group);
 }

@@ -77,6 +77,22 @@ function parseJson(text: string): unknown {
   }
 }
 
+type SetOptions = PrivateOptions & { readonly asJson?: true };
+
+async function set(name: string, key: string, field: string, text: string, options: SetOptions, command: Command) {
+  const context = contextOf(command);
+  const value = options.asJson ? parseJson(text) : text;
+  if (!/^[^_]/.test(field)) throw usageError('that is no name of a field', 'it must not be empty, or begin with _');
+  const { document, save } = await openCopy(context, name, key, options);
+  document.change(content => {
+    if (value === null) delete content[field];
+    else content[field] = value;
+  });
+  save();
+  const unsent = document.unsent();
+  context.output.answer({ unsent }, () => `${unsent} changes wait for quorate doc sync`);
+}
+
 async function sync(name: string, key: string, options: AnchorOptions, command: Command): Promise<void> {
   const context = contextOf(command);
   const payment = await paymentOf(context, options);
@@ -115,31 +131,7 @@ export function registerDoc(program: Command): void {
     .option('--as-json', 'the value is JSON, such as 4, true or [1, 2]; null removes the field')
     .requiredOption(...OWN_COPY)
     .addHelpText('after', '\nExample:\n  quorate doc set prices inspection-7 seal intact --wallet org0')
-    .action(
-      async (
-        name: string,
-        key: string,
-        field: string,
-        text: string,
-        options: PrivateOptions & { asJson?: true },
-        command,
-      ) => {
-        const context = contextOf(command);
-        const value = options.asJson ? parseJson(text) : text;
-        if (!/^[^_]/.test(field))
-          throw usageError('that is no name of a field', 'it must not be empty, or begin with _');
-        const { document, save } = await openCopy(context, name, key, options);
-        document.change(content => {
-          if (value === null) delete content[field];
-          else content[field] = value;
-        });
-        save();
-        context.output.answer(
-          { unsent: document.unsent() },
-          () => `${document.unsent()} changes wait for quorate doc sync`,
-        );
-      },
-    );
+    .action(set);
   doc
     .command('show <name> <key>')
     .description('show your copy of a document, without a node')

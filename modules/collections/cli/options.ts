@@ -13,7 +13,7 @@ import { decodePrintable } from '../../../client/text/printable-text.ts';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
-import { err, type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import { type CollectionClient, collectionClient, type ReadOptions } from '../client/collection.ts';
 import { spellingsOf } from '../client/spellings.ts';
 import { documentFault, isOfDocument, type VersionInfo } from '../client/versions.ts';
@@ -28,11 +28,6 @@ export const VERSION_OPTION = [
 
 export const notFound = (message: string): FaultError =>
   new FaultError({ code: 'NOT_FOUND', message, hint: 'see quorate collection keys, and history' });
-
-export const withAnchorHint = <T>(result: Result<T, Fault>): Result<T, Fault> =>
-  result.ok || result.error.code !== 'NOT_ANCHORED'
-    ? result
-    : err({ ...result.error, hint: 'its author runs quorate collection anchor; or choose another with --id' });
 
 /** The version with an id, or the only current one. */
 export async function chooseVersion(

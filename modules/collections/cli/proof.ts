@@ -11,17 +11,16 @@ import { err, type Fault, type Result, unwrap } from '../../../ledger/types/erro
 import type { CollectionClient } from '../client/collection.ts';
 import { parseProofFile, provedVersion } from '../client/proof.ts';
 import { isOfDocument } from '../client/versions.ts';
-import {
-  chooseVersion,
-  openCollection,
-  type PrivateOptions,
-  parseKey,
-  VERSION_OPTION,
-  withAnchorHint,
-  withWallet,
-} from './options.ts';
+import { chooseVersion, openCollection, type PrivateOptions, parseKey, VERSION_OPTION, withWallet } from './options.ts';
 
 const SHOWN_BYTES_MAX = 4_096;
+
+const withAnchorHint = <T>(result: Result<T, Fault>): Result<T, Fault> =>
+  result.ok || result.error.code !== 'NOT_ANCHORED'
+    ? result
+    : err({ ...result.error, hint: 'its author runs quorate collection anchor; or choose another with --id' });
+
+type ProofOptions = PrivateOptions & { readonly id?: string; readonly out: string };
 
 /** Of a document, the last state that is anchored. */
 async function proofOf(collection: CollectionClient, key: string, id?: string): Promise<Result<string, Fault>> {
@@ -39,6 +38,16 @@ async function proofOf(collection: CollectionClient, key: string, id?: string): 
   return withAnchorHint(await collection.proof(await chooseVersion(collection, key, id)));
 }
 
+async function writeProofFile(name: string, key: string, options: ProofOptions, command: Command): Promise<void> {
+  const context = contextOf(command);
+  const collection = await openCollection(context, name, options);
+  const file = options.out;
+  const text = unwrap(await proofOf(collection, parseKey(key), options.id));
+  writeOutputFile(file, text, 0o600);
+  const bytes = text.length;
+  context.output.answer({ file, bytes }, () => `${file}, ${bytes} bytes; check it with quorate verify`);
+}
+
 export function registerProof(group: Command): void {
   withWallet(
     group.command('proof <name> <key>').description('write a proof of an anchored version, for quorate verify'),
@@ -47,19 +56,8 @@ export function registerProof(group: Command): void {
     .requiredOption('--out <file>', 'the file to write')
     .addHelpText('after', paragraph('The file contains the value. Of a document, it proves the last anchored state.'))
     .addHelpText('after', '\nExample:\n  quorate collection proof prices juice --out price.proof --wallet org0')
-    .action(
-      async (name: string, key: string, options: PrivateOptions & { id?: string; out: string }, command: Command) => {
-        const context = contextOf(command);
-        const collection = await openCollection(context, name, options);
-        const file = options.out;
-        const text = unwrap(await proofOf(collection, parseKey(key), options.id));
-        writeOutputFile(file, text, 0o600);
-        context.output.answer(
-          { file, bytes: text.length },
-          () => `${file}, ${text.length} bytes; check it with quorate verify`,
-        );
-      },
-    );
+    .action(writeProofFile);
+  registerDisclosure(group);
 }
 
 export const verifyVersion: NonNullable<ModuleCli['verify']> = {
@@ -93,7 +91,7 @@ async function printDisclosure(name: string, key: string, options: DisclosureOpt
   context.output.answer(fields, () => fieldTable(Object.entries(fields)));
 }
 
-export function registerDisclosure(group: Command): void {
+function registerDisclosure(group: Command): void {
   withWallet(
     group.command('disclosure <name> <key>').description('print an anchored value so that a contract can check it'),
   )

@@ -98,10 +98,8 @@ export function registerReads(group: Command): void {
     .action(async (name: string, prefix: string | undefined, options: PrivateOptions, command: Command) => {
       const context = contextOf(command);
       const keys: { key: string; isConflict: boolean; member: string; time: string; bytes: number }[] = [];
-      for await (const { key, versions } of (await openCollection(context, name, options)).keys(
-        prefix && parseKey(prefix),
-        options,
-      )) {
+      const collection = await openCollection(context, name, options);
+      for await (const { key, versions } of collection.keys(prefix && parseKey(prefix), options)) {
         const { member, time, bytes } = versionFields(versions.reduce((a, b) => (a.time > b.time ? a : b)));
         keys.push({ key, isConflict: versions.length > 1, member, time, bytes });
       }
@@ -116,9 +114,12 @@ export function registerReads(group: Command): void {
     .addHelpText('after', '\nExample:\n  quorate collection history prices juice --wallet org0')
     .action(async (name: string, key: string, options: PrivateOptions & { limit: number }, command: Command) => {
       const context = contextOf(command);
+      const collection = await openCollection(context, name, options);
       const versions: VersionInfo[] = [];
-      for await (const version of (await openCollection(context, name, options)).history(parseKey(key), options))
-        if (versions.push(version) === options.limit) break;
+      for await (const version of collection.history(parseKey(key), options)) {
+        versions.push(version);
+        if (versions.length === options.limit) break;
+      }
       context.output.answer({ key, versions: versions.map(each => withValue(each)) }, () =>
         versions.length === 0 ? 'no versions' : versionTable(versions),
       );
@@ -132,10 +133,8 @@ export function registerReads(group: Command): void {
       const { output } = context;
       const onMissed = () => output.warn('versions were left out: quorate collection keys shows the present ones');
       const watching = { onMissed, onReady: () => output.note(`watching ${name}`) };
-      for await (const version of (await openCollection(context, name, options)).watch(
-        prefix && parseKey(prefix),
-        watching,
-      )) {
+      const collection = await openCollection(context, name, options);
+      for await (const version of collection.watch(prefix && parseKey(prefix), watching)) {
         const line = [formatTimestamp(version.time), version.member, version.key, summaryOf(version)].join('  ');
         output.answerLine(withValue(version), () => printable(line));
         await output.drained();
@@ -147,12 +146,8 @@ export function registerReads(group: Command): void {
       const context = contextOf(command);
       const evidence = unwrap(await (await openCollection(context, name, options)).evidence()).map(pair => {
         const { author, key, time } = pair[0]!.header;
-        return {
-          author,
-          key,
-          time: formatTimestamp(time),
-          signed: pair.map(each => toBase64(encode(versionCodec, each))),
-        };
+        const signed = pair.map(each => toBase64(encode(versionCodec, each)));
+        return { author, key, time: formatTimestamp(time), signed };
       });
       const rows = evidence.map(({ author, key, time }) => [author, key, time]);
       context.output.answer({ evidence }, () =>

@@ -6,7 +6,7 @@ import { createRpc, type RpcOptions } from '../../../client/rpc/rpc.ts';
 import { sendTransaction } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import { randomBytes } from '../../../client/wallet/entropy.ts';
-import { publicKeyFor } from '../../../client/wallet/signing-key.ts';
+import { publicKeyFor, type Signatory } from '../../../client/wallet/signing-key.ts';
 import { type Bytes, concatBytes, EMPTY, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
 import { decode, encode, struct } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -35,7 +35,7 @@ import { asResult, createListings, type Listings, type ReadOptions } from './lis
 import { collectionsClient } from './module.ts';
 import { completeNamed, findNamed, namedSession, withoutRepetitions } from './once.ts';
 import { makeDisclosure, makeProof } from './proof.ts';
-import { type ReplicaNode, replicaNodes, type Signer, type WithNode } from './replica-node.ts';
+import { type ReplicaNode, replicaNodes, type WithNode } from './replica-node.ts';
 import { signVersion } from './signing.ts';
 import { commonStart, isSameKey, spellingsOf } from './spellings.ts';
 import {
@@ -118,9 +118,8 @@ const seen = struct<Seen>({ dots, erasedUntil: time });
 const contextText = (value: Seen): string => toHex(encode(seen, value));
 
 function parseContext(text: string): Seen | null {
-  const bytes: Bytes | null = fromHex(text);
-  const decoded = bytes && decode(seen, bytes);
-  return decoded?.ok ? decoded.value : null;
+  const decoded = decode(seen, fromHex(text) ?? EMPTY);
+  return decoded.ok ? decoded.value : null;
 }
 
 /** `spellings` are those of the key that have a value. */
@@ -148,7 +147,7 @@ interface Writer extends Pick<CollectionClient, 'purge'> {
   write(key: string, kind: Kind, body: Bytes, options: PutOptions): Answer<Written>;
 }
 
-function createWriter(name: string, signer: Signer, withNode: WithNode, listings: Listings): Writer {
+function createWriter(name: string, signer: Signatory, withNode: WithNode, listings: Listings): Writer {
   const ownSession = randomBytes(SESSION_BYTES);
   const publicKey = publicKeyFor(signer.key);
   let lastTime = 0;
@@ -177,7 +176,7 @@ function createWriter(name: string, signer: Signer, withNode: WithNode, listings
       }
       const results: Result<readonly string[], Fault>[] = [];
       for (const { version, body } of signed) {
-        const sent = await sendVersion(node, version, body, quorum === undefined ? undefined : String(quorum));
+        const sent = await sendVersion(node, version, body, quorum?.toString());
         if (!sent.ok && !isPurge(version.header)) return sent;
         results.push(sent);
       }
@@ -236,7 +235,7 @@ function createWriter(name: string, signer: Signer, withNode: WithNode, listings
 }
 
 /** `urls` may have nodes outside the collection: they are sent no key and no value. */
-export function collectionClient(name: string, signer: Signer, options: RpcOptions): CollectionClient {
+export function collectionClient(name: string, signer: Signatory, options: RpcOptions): CollectionClient {
   const withNode = replicaNodes(name, signer, options);
   const listings = createListings(name, withNode);
   const { write, purge } = createWriter(name, signer, withNode, listings);
@@ -313,10 +312,8 @@ async function read(node: ReplicaNode, name: string, key: string, quorum: Quorum
   const dots = contextOf(
     [...shown, ...hidden.filter(({ time }) => time > erasedUntil)].map(({ signed }) => signed.header),
   );
-  const versions = await withoutRepetitions(
-    node,
-    shown.sort((a, b) => b.time - a.time),
-  );
+  shown.sort((a, b) => b.time - a.time);
+  const versions = await withoutRepetitions(node, shown);
   return ok({ versions, context: contextText({ dots, erasedUntil }), erasedUntil, members, dots, spellings });
 }
 

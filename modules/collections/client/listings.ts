@@ -61,7 +61,7 @@ const given = (prefix: string | undefined, after: string | null) => ({
   ...(after !== null && { after }),
 });
 
-/** The empty prefix is no key, and the node refuses any other text that is none. */
+/** A text that is no key stays as it is: it is the empty prefix, or the node will refuse it. */
 function orItself(text: string): string[] {
   const spellings = spellingsOf(text);
   return spellings.length === 0 ? [text] : spellings;
@@ -79,47 +79,35 @@ async function* newestFirst(histories: readonly AsyncGenerator<VersionInfo>[]): 
   }
 }
 
-export function createListings(name: string, withNode: WithNode): Listings {
-  async function* pages<T>(
-    page: (node: ReplicaNode, after: string | null) => Promise<Page<T>>,
-    after: string | null = null,
-  ) {
-    do {
-      const got: Result<Page<T>, Fault> = await withNode<Page<T>>(node => page(node, after).then(ok, asResult));
-      const [items, next]: Page<T> = unwrap(got);
-      yield* items;
-      after = next;
-    } while (after !== null);
-  }
+async function* pages<T>(
+  withNode: WithNode,
+  after: string | null,
+  page: (node: ReplicaNode, after: string | null) => Promise<Page<T>>,
+): AsyncGenerator<T> {
+  do {
+    const [items, next]: Page<T> = unwrap(await withNode<Page<T>>(node => page(node, after).then(ok, asResult)));
+    yield* items;
+    after = next;
+  } while (after !== null);
+}
 
+export function createListings(name: string, withNode: WithNode): Listings {
   const keysWith = (prefix: string, options: ListOptions): AsyncGenerator<ListedKey> =>
-    pages(
-      async (node, after) => {
-        const { keys, next } = unwrap(
-          await node.rpc.call(
-            'private_listKeys',
-            { access: node.access, ...given(prefix, after), ...quorumOf(options) },
-            { longPollMs: QUORUM_WAIT_MS },
-          ),
-        );
-        return [
-          keys.map(({ key, versions }) => ({ key, versions: unwrap(readVersions(node, name, key, versions)) })),
-          next,
-        ];
-      },
-      options.after?.startsWith(prefix) ? options.after : null,
-    );
+    pages(withNode, options.after?.startsWith(prefix) ? options.after : null, async (node, after) => {
+      const params = { access: node.access, ...given(prefix, after), ...quorumOf(options) };
+      const { keys, next } = unwrap(await node.rpc.call('private_listKeys', params, { longPollMs: QUORUM_WAIT_MS }));
+      const listed = keys.map(({ key, versions }) => ({
+        key,
+        versions: unwrap(readVersions(node, name, key, versions)),
+      }));
+      return [listed, next];
+    });
 
   const historyOf = (key: string, { mark, ...options }: HistoryOptions): AsyncGenerator<VersionInfo> =>
-    pages(async (node, after) => {
-      const { versions, next } = unwrap(
-        await node.rpc.call(
-          'private_getHistory',
-          { access: node.access, key, ...(mark && { mark }), ...given('', after), ...quorumOf(options) },
-          { longPollMs: QUORUM_WAIT_MS },
-        ),
-      );
-      return [unwrap(readVersions(node, name, key, versions)), next];
+    pages(withNode, null, async (node, after) => {
+      const params = { access: node.access, key, ...(mark && { mark }), ...given('', after), ...quorumOf(options) };
+      const page = unwrap(await node.rpc.call('private_getHistory', params, { longPollMs: QUORUM_WAIT_MS }));
+      return [unwrap(readVersions(node, name, key, page.versions)), page.next];
     });
 
   return {

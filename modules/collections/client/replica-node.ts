@@ -11,8 +11,6 @@ import { ACCESS_MS_MAX } from '../protocol/access.ts';
 import { collectionsClient } from './module.ts';
 import { signAccess } from './signing.ts';
 
-export type Signer = Signatory;
-
 export interface ReplicaNode {
   readonly rpc: Rpc;
   readonly chainId: ChainId;
@@ -35,7 +33,7 @@ export const badAnswer = (what: string): Fault => ({
   hint: 'use a node of your own member',
 });
 
-async function connect(rpc: Rpc, collection: string, { address, key }: Signer): Promise<Result<ReplicaNode, Fault>> {
+async function connect(rpc: Rpc, collection: string, { address, key }: Signatory): Promise<Result<ReplicaNode, Fault>> {
   const found = await rpc.call('collection_get', { name: collection });
   if (!found.ok) return found;
   const { members, writeQuorum, memberFolders, node } = found.value;
@@ -56,7 +54,7 @@ async function connect(rpc: Rpc, collection: string, { address, key }: Signer): 
 }
 
 /** Returns a function that runs calls on the node that has worked last, or else on the next that keeps the collection. */
-export function replicaNodes(collection: string, signer: Signer, options: RpcOptions): WithNode {
+export function replicaNodes(collection: string, signer: Signatory, options: RpcOptions): WithNode {
   const clients = parseNodeUrls(options.urls, options.authToken).map(({ authToken }, at) =>
     createRpc({ ...options, urls: [options.urls[at]!], authToken, retryTimeoutMs: 0, consistency: 'local' }, [
       collectionsClient,

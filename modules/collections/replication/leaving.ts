@@ -37,12 +37,8 @@ export function answerKept(
     ({ id, key, time }) =>
       versions.get(store, collection, id) !== null || time <= (floors.get(store, collection, key)?.time ?? -1),
   );
-  return [
-    encode(
-      idList,
-      kept.map(({ id }) => id),
-    ),
-  ];
+  const ids = kept.map(({ id }) => id);
+  return [encode(idList, ids)];
 }
 
 /** Removes the versions that the peer keeps. */

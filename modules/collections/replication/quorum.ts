@@ -9,7 +9,7 @@ import { type Current, currentOf } from './queries.ts';
 import { ask, gather, type Peer, peersOf, type Replica, type Task } from './replica.ts';
 import { type Incoming, versionAt } from './store.ts';
 
-/** A client cannot add to so many. Writes through different nodes can, and all are kept. */
+/** A node refuses a client's write that would add a sibling beyond this. Writes through several nodes can exceed it. */
 export const SIBLINGS_MAX = 16;
 
 /** Of the connected nodes of a member: the first that succeeds, any once all have ended, or all must succeed. */
@@ -39,7 +39,7 @@ function* withMembers(
   return [...counted, ...(yield* gather(others.map(ofMember), quorum - counted.length)).map(at => others[at]!)];
 }
 
-/** Whether all that its author had read is purged. Such a write would bring back what it has made of that. */
+/** Whether all that its author had read is purged. Such a write could bring the purged value back. */
 const buildsOnPurged = ({ context }: Header, floor: Current['floor']): boolean =>
   floor !== null && context.length > 0 && context.every(({ time }) => time <= floor.time);
 

@@ -5,7 +5,7 @@ import { type Method, method, nullable, type ValueOf } from '../../../node/modul
 import { type BlockReference, finalHeightOf, heightOf, numberOf, prunedHistory } from './block-names.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
 import type { EvmPorts } from './ports.ts';
-import { presentHeader, presentReceipt, presentTransaction } from './presentation.ts';
+import { presentHeader, presentReceipt, presentTransaction, type TransactionJson } from './presentation.ts';
 import {
   blockObject,
   blockReference,
@@ -23,7 +23,7 @@ function* eachRun<T>(view: BlockView, present: (view: BlockView, run: PlacedRun)
   return all;
 }
 
-function* transaction(view: BlockView, run: PlacedRun): Coroutine<ReturnType<typeof presentTransaction>> {
+function* transaction(view: BlockView, run: PlacedRun): Coroutine<TransactionJson> {
   yield;
   return presentTransaction(view, run);
 }

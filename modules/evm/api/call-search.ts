@@ -13,7 +13,7 @@ import type { Hex } from '../rules/port.ts';
 
 /** Headers and receipts that one search reads, which takes about a second. */
 const READS_MAX = 50_000;
-/** So many of them count as one call. */
+/** The reads that count as one call. */
 const READS_PER_CALL = 1_000;
 /** Some 20 MB. Blocks beyond are read again by each search that reaches them. */
 const REMEMBERED_MAX = 200_000;
@@ -54,11 +54,7 @@ export function createCallSearch(chain: ChainReader, readsMax = READS_MAX): Call
     if (height + 1 !== rememberedFrom || rememberedCount >= REMEMBERED_MAX) return;
     rememberedFrom = height;
     rememberedCount += entries.size;
-    for (const [key, indexes] of entries) {
-      const blocks = remembered.get(key) ?? [];
-      blocks.push({ height, indexes });
-      remembered.set(key, blocks);
-    }
+    for (const [key, indexes] of entries) remembered.getOrInsert(key, []).push({ height, indexes });
   }
 
   function recall({ key, to, count }: Wanted): BlockCalls[] {
@@ -106,11 +102,8 @@ export function createCallSearch(chain: ChainReader, readsMax = READS_MAX): Call
     const deployed = await index.cursor(deploymentKey(wanted.contract))(chain.finalHeight);
     if (deployed !== null) return ok({ blocks, stoppedAt: null });
     rememberedFrom ??= index.from;
-    const ran = await runSteps(
-      'search',
-      context,
-      readBlocks({ ...wanted, count: wanted.count - blocks.length }, context),
-    );
+    const rest = { ...wanted, count: wanted.count - blocks.length };
+    const ran = await runSteps('search', context, readBlocks(rest, context));
     const older = ran.ok ? ran.value : ran;
     return older.ok ? ok({ ...older.value, blocks: [...blocks, ...older.value.blocks] }) : older;
   };

@@ -22,7 +22,7 @@ const LONG_RUN: ModuleWork = { name: 'evm.run', total: 1, perCaller: 1 };
 /** A run is short if it ends within this time, and none of its steps weighs more than that. */
 const SHORT_MS = 3;
 const SHORT_WEIGHT = 3_000;
-/** After a step of this length the lane rests so many times as long, which leaves consensus its time. */
+/** After a step of this length, the lane rests for a multiple of it, which leaves consensus its time. */
 const LONG_STEP_MS = 20;
 const PAUSE_FACTOR = 3;
 /** How long one step may wait for the disk. Only native contracts and version 6 read enough in a step to reach it. */

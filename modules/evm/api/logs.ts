@@ -20,7 +20,7 @@ import { evmFault, type logFilterObject, lower, quantityOf } from './schemas.ts'
 /** Bounds of an answer, which is in memory as a whole. */
 const LOGS_MAX = 10_000;
 const DATA_LENGTH_MAX = 8 * 1024 * 1024;
-/** Of the blocks that a search reads, so many count as one call. */
+/** The blocks of a search that count as one call. */
 const BLOCKS_PER_CALL = 10;
 
 export type LogFilter = v.InferOutput<typeof logFilterObject>;
@@ -143,7 +143,9 @@ export function searchLogs(
     const last = Math.min(to, chain.finalHeight);
     const ofRuns = search(chain.index(runIndex), termsOf(criteria), Math.max(0, from), last);
     for await (const { height, isCandidate } of hasPayments ? withPayments(ports, ofRuns, [from, last]) : ofRuns) {
-      const limited = context.isCancelled ? cancelled() : ++steps % BLOCKS_PER_CALL === 0 && context.charge(1);
+      if (context.isCancelled) return err(cancelled());
+      steps++;
+      const limited = steps % BLOCKS_PER_CALL === 0 && context.charge(1);
       if (limited) return err(limited);
       const view = isCandidate ? viewAt(height) : null;
       if (view === null) continue;

@@ -69,6 +69,11 @@ function setBalance(state: Overlay, at: Hex, balance: bigint): void {
 const isNative = (state: Overlay, at: Hex): boolean =>
   isPrecompile(at) || at === LEDGER_ADDRESS || symbolAt(state, rulesVersionOf(state), at) !== null;
 
+const nativeFault = (at: Hex): Fault =>
+  fault('INVALID_PARAMS', `${at} is a precompile or a contract of the ledger, and has no code or slots to override`, {
+    hint: 'leave that override out, and call from an address that has the balance or the allowance',
+  });
+
 export function overridden(version: StateVersion, overrides: Overrides): Result<StateVersion, Fault> {
   const accounts = Object.entries(overrides).map(([at, override]) => [lower(at), override] as const);
   const emptied = accounts.filter(([, { state }]) => state).map(([at]) => slots.path(at, '0x'));
@@ -76,16 +81,7 @@ export function overridden(version: StateVersion, overrides: Overrides): Result<
     get: key => (emptied.some(prefix => key.startsWith(prefix)) ? null : version.get(key)),
   });
   for (const [at, { balance, nonce, code, state, stateDiff }] of accounts) {
-    if ((code || state || stateDiff) && isNative(changed, at))
-      return err(
-        fault(
-          'INVALID_PARAMS',
-          `${at} is a precompile or a contract of the ledger, and has no code or slots to override`,
-          {
-            hint: 'leave that override out, and call from an address that has the balance or the allowance',
-          },
-        ),
-      );
+    if ((code || state || stateDiff) && isNative(changed, at)) return err(nativeFault(at));
     const account = { ...(evmAccounts.get(changed, at) ?? NO_ACCOUNT) };
     if (nonce) account.nonce = BigInt(nonce);
     if (code) account.codeHash = code === '0x' ? null : hexOf(keccak256(bytesOf(lower(code))));

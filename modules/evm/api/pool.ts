@@ -9,8 +9,7 @@ import { keylessAccountOf } from '../rules/addresses.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { nonceOf } from '../rules/state.ts';
 import type { EthereumEnvelope } from '../rules/transact.ts';
-import type { TransactionJson } from './presentation.ts';
-import { presentPending } from './presentation.ts';
+import { presentPending, type TransactionJson } from './presentation.ts';
 import { address, lower, quantity, quantityOf, transactionObject } from './schemas.ts';
 
 type Ports = Pick<ModuleMethodPorts, 'pool' | 'state'>;
@@ -36,10 +35,8 @@ function* contentOf(ports: Ports, only?: Hex): Coroutine<Content> {
     const { from, nonce } = transaction;
     yield;
     if (only !== undefined && from !== only) continue;
-    if (!freeNonces.has(from)) freeNonces.set(from, freeNonce(ports, from));
-    const part = nonce < freeNonces.get(from)! ? content.pending : content.queued;
-    if (!part.has(from)) part.set(from, []);
-    part.get(from)!.push(transaction);
+    const free = freeNonces.getOrInsertComputed(from, () => freeNonce(ports, from));
+    content[nonce < free ? 'pending' : 'queued'].getOrInsert(from, []).push(transaction);
   }
   return content;
 }

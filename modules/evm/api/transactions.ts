@@ -59,7 +59,7 @@ async function send(ports: EvmPorts, raw: Hex, { caller }: CallContext): Promise
     if (signer === null) return err(evmFault('invalid sender'));
     transaction = { ...(unattributed as EthereumTransaction), from: hexOf(signer) };
     const unfit = unfitFault(state.newest(), rulesVersion, transaction, transaction.nonce);
-    // Its explanation comes first: a payment that is final has taken the funds that it now lacks.
+    // The sender's fault comes first: a payment that is sent again lacks the funds, but its real fault is its nonce.
     if (unfit !== null) return err(senderFault(state.newest(), rulesVersion, transaction) ?? unfit);
     const wrapped = envelopeOf(status, transaction.from, bytes);
     keepOpened(wrapped, new EthereumEnvelope(transaction));
@@ -73,67 +73,53 @@ async function send(ports: EvmPorts, raw: Hex, { caller }: CallContext): Promise
   return err(admission.fault.code === 'NONCE_TAKEN' ? underpriced() : admission.fault);
 }
 
-export function transactionMethods(ports: EvmPorts): Method[] {
-  /** Answers with a waiting transaction, a final one, or null. */
-  async function lookUp<T>(
-    hash: Hex,
-    context: CallContext,
-    ofWaiting: (transaction: EthereumTransaction) => T,
-    ofFinal: (found: FoundRun) => T,
-  ): Promise<Result<T | null, Fault>> {
-    const waiting = waitingWithHash(ports, hash);
-    if (waiting) return ok(ofWaiting(waiting));
-    const found = await findRun(ports, hash, context);
-    return found.ok ? ok(found.value && ofFinal(found.value)) : found;
-  }
-
-  return [
-    method({
-      name: 'eth_sendRawTransaction',
-      scope: 'submit',
-      summary: 'Submits a signed Ethereum transaction of an allowed address, and returns its hash.',
-      notes: [
-        'If earlier nonces are missing, it waits for them for half of the network’s `windowMs`.',
-        'It replaces a waiting transaction with the same nonce and a lower fee.',
-      ],
-      params: { transaction: data },
-      result: hash,
-      errors: ['EVM_REFUSED', 'BUSY', 'POOL_FULL', 'MEMBER_FULL', 'SENDER_FULL', 'NOT_AUTHORISED', 'OVER_BUDGET'],
-      handler: ({ transaction }, context) => send(ports, lower(transaction), context),
-    }),
-    method({
-      name: 'eth_getTransactionByHash',
-      summary: 'Returns a final or waiting transaction.',
-      params: { hash },
-      result: nullable(transactionObject),
-      handler: (params, context) =>
-        lookUp(lower(params.hash), context, presentPending, ({ view, run }) => presentTransaction(view, run)),
-    }),
-    method({
-      name: 'eth_getRawTransactionByHash',
-      summary: 'Returns its signed bytes; `0x` if there is none.',
-      params: { hash },
-      result: data,
-      async handler(params, context) {
-        const found = await lookUp(
-          lower(params.hash),
-          context,
-          waiting => waiting,
-          ({ run }) => run.signed(),
-        );
-        return found.ok ? ok(found.value ? hexOf(found.value.raw) : '0x') : found;
-      },
-    }),
-    method({
-      name: 'eth_getTransactionReceipt',
-      summary: 'Returns the receipt of a transaction once it is final.',
-      params: { hash },
-      result: nullable(receiptObject),
-      async handler(params, context) {
-        const found = await findRun(ports, lower(params.hash), context);
-        if (!found.ok) return found;
-        return found.value ? runSteps('call', context, presentReceipt(found.value.view, found.value.run)) : ok(null);
-      },
-    }),
-  ];
-}
+export const transactionMethods = (ports: EvmPorts): Method[] => [
+  method({
+    name: 'eth_sendRawTransaction',
+    scope: 'submit',
+    summary: 'Submits a signed Ethereum transaction of an allowed address, and returns its hash.',
+    notes: [
+      'If earlier nonces are missing, it waits for them for half of the network’s `windowMs`.',
+      'It replaces a waiting transaction with the same nonce and a lower fee.',
+    ],
+    params: { transaction: data },
+    result: hash,
+    errors: ['EVM_REFUSED', 'BUSY', 'POOL_FULL', 'MEMBER_FULL', 'SENDER_FULL', 'NOT_AUTHORISED', 'OVER_BUDGET'],
+    handler: ({ transaction }, context) => send(ports, lower(transaction), context),
+  }),
+  method({
+    name: 'eth_getTransactionByHash',
+    summary: 'Returns a final or waiting transaction.',
+    params: { hash },
+    result: nullable(transactionObject),
+    async handler(params, context) {
+      const waiting = waitingWithHash(ports, lower(params.hash));
+      if (waiting) return ok(presentPending(waiting));
+      const found = await findRun(ports, lower(params.hash), context);
+      return found.ok ? ok(found.value && presentTransaction(found.value.view, found.value.run)) : found;
+    },
+  }),
+  method({
+    name: 'eth_getRawTransactionByHash',
+    summary: 'Returns its signed bytes; `0x` if there is none.',
+    params: { hash },
+    result: data,
+    async handler(params, context) {
+      const waiting = waitingWithHash(ports, lower(params.hash));
+      if (waiting) return ok(hexOf(waiting.raw));
+      const found = await findRun(ports, lower(params.hash), context);
+      return found.ok ? ok(found.value ? hexOf(found.value.run.signed().raw) : '0x') : found;
+    },
+  }),
+  method({
+    name: 'eth_getTransactionReceipt',
+    summary: 'Returns the receipt of a transaction once it is final.',
+    params: { hash },
+    result: nullable(receiptObject),
+    async handler(params, context) {
+      const found = await findRun(ports, lower(params.hash), context);
+      if (!found.ok) return found;
+      return found.value ? runSteps('call', context, presentReceipt(found.value.view, found.value.run)) : ok(null);
+    },
+  }),
+];

@@ -127,7 +127,7 @@ export class Trials {
     const { version, after, height, time, rulesVersion } = current;
     const supplyIndex = after === chain.finalHeight ? state.index(indexOfSupply) : null;
     const context = { chainId, height, time, limits, rulesVersion, ...(after !== null && { supplyIndex }) };
-    // What a block has recorded was fit.
+    // A transaction that a block has recorded has passed these checks.
     const unfit = after === null ? null : unfitFault(linked(), rulesVersion, trial, nonceOf(version, trial.from));
     if (unfit !== null) return err(unfit);
     const gasLimit = Math.min(trial.gasLimit, rulesVersion < GAS_LIMITS_RUNS ? ETHEREUM_GAS_MAX : CALL_GAS_MAX);

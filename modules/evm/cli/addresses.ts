@@ -38,7 +38,10 @@ export async function withAddresses<T>(
     if (account && account !== keylessAccountOf(evmAddressOf(account))) accounts.add(account);
     if (account) return evmAddressOf(account);
     if (text === 'ledger') return LEDGER_ADDRESS;
-    if (isTokenId(text) && tokens.add(text)) return tokenAddressOf(text);
+    if (isTokenId(text)) {
+      tokens.add(text);
+      return tokenAddressOf(text);
+    }
     // Do not repeat what may be a private key.
     throw usageError(`${/^(0x)?[\da-f]{64}$/i.test(text) ? 'a text of 64 hex digits' : text} is not an address`, forms);
   });

@@ -8,7 +8,7 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted, encode } from '../../../ledger/types/codec.ts';
 import type { ChainId, Millis } from '../../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, SALT_BYTES } from '../../../ledger/types/transaction.ts';
-import { keylessAccountOf, ZERO_ADDRESS } from '../rules/addresses.ts';
+import { keylessAccountOf } from '../rules/addresses.ts';
 import type { EthereumTransaction, Hex } from '../rules/port.ts';
 import { transact } from '../rules/transact.ts';
 
@@ -36,9 +36,3 @@ export const decodeEnvelope = ({ body }: IdentifiedTransaction): EthereumTransac
     decodeTrusted(transact.schema, body.operations.find(({ kind }) => kind === transact.kind)!.payload).raw,
     evmAddressOf(body.sender),
   ) as EthereumTransaction;
-
-/** What an Ethereum transaction asks for, whoever has sent it; null if it is malformed. */
-export function messageIn(raw: Bytes): Pick<EthereumTransaction, 'to' | 'data'> | null {
-  const transaction = machine.decodeTransaction(raw, ZERO_ADDRESS);
-  return typeof transaction === 'string' ? null : transaction;
-}

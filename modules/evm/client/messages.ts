@@ -1,9 +1,10 @@
 /** Reads what the operations of a transaction ask of contracts, as the API presents them. */
+
+import { machine } from '#evm';
 import type { TransactionJson } from '../../../client/api.ts';
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
-import { hexOf } from '../rules/addresses.ts';
-import type { EthereumTransaction, Hex } from '../rules/port.ts';
-import { messageIn } from './envelope.ts';
+import { hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
+import type { Hex } from '../rules/port.ts';
 
 export interface Message {
   readonly to: Hex | null;
@@ -28,9 +29,10 @@ export const messageOfCall = ({ to, data, value = '0' }: CallPayload): Message =
   value: BigInt(value),
 });
 
+/** What an Ethereum transaction asks for, whoever has sent it; null if it is malformed. */
 export function messageOfTransact({ raw }: TransactPayload): Message | null {
-  const message = messageIn(fromBase64(raw)!) as EthereumTransaction | null;
-  return message && { to: message.to, data: hexOf(message.data), value: message.value };
+  const decoded = machine.decodeTransaction(fromBase64(raw)!, ZERO_ADDRESS);
+  return typeof decoded === 'string' ? null : { to: decoded.to, data: hexOf(decoded.data), value: decoded.value };
 }
 
 /** Null unless the operation runs a contract. */

@@ -40,11 +40,7 @@ export function* callsIn(
   for (const [index, receipt] of receipts.entries()) {
     if (!mayIndex(receipt)) continue;
     const keys = receipt.succeeded ? keysOfRuns(receipt) : keysOfRefused(transactions.at(index)!);
-    for (const key of new Set(keys)) {
-      const indexes = entries.get(key) ?? [];
-      indexes.push(index);
-      entries.set(key, indexes);
-    }
+    for (const key of new Set(keys)) entries.getOrInsert(key, []).push(index);
     yield;
   }
   return entries;

@@ -31,14 +31,17 @@ export const runIndex: BlockIndex<boolean> = {
       const run = runIn(receipt.events);
       if (run === null) continue;
       const ofLogs = run.logs.flatMap(({ address, topics }) => [ANY_LOG, address, ...topics.map(topicTerm)]);
-      for (const term of [run.hash, ...ofLogs]) if (!terms.has(term) && terms.add(term)) entries.set(keyOf(term), true);
+      for (const term of [run.hash, ...ofLogs]) {
+        if (!terms.has(term)) entries.set(keyOf(term), true);
+        terms.add(term);
+      }
       yield;
     }
     return entries;
   },
 };
 
-/** A block that a search has come to. Callers count those that are no candidates as work, too. */
+/** A block that a search has visited. One that is no candidate is reported too, so that callers can charge for it. */
 export interface Step {
   readonly height: Height;
   readonly isCandidate: boolean;

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { sha256Hex } from '#crypto';
-import { codeFileOf, type ModuleHost, type ModuleVersion, notInstalled } from '../../../ledger/module/installed.ts';
+import { codeFileOf, type ModuleHost, notInstalled } from '../../../ledger/module/installed.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { type LoadedModule, loadBundle } from '../realm/load.ts';
@@ -33,26 +33,21 @@ export function findInstalled(home: string, hash: Hash): LoadedModule | null {
   const known = loaded.get(key);
   if (known !== undefined) return known;
   const bundle = readInstalled(home, hash);
-  if (bundle === null) return null;
-  loaded.set(key, loadBundle(bundle));
-  return loaded.get(key)!;
+  return bundle === null ? null : loaded.getOrInsert(key, loadBundle(bundle));
 }
 
 /** Whatever keeps this node from reading a bundle says nothing about a transaction, so it must not become a refusal. */
-function required(home: string, version: ModuleVersion): LoadedModule {
-  try {
-    const module = findInstalled(home, version.hash);
-    if (module !== null) return module;
-  } catch (error) {
-    const missing = notInstalled(version);
-    if (error instanceof FaultError) throw new FaultError({ ...error.toJSON(), data: missing.data });
-    const { code, message } = error as NodeJS.ErrnoException;
-    throw new FaultError({ ...missing, message: `${missing.message}, or cannot read: ${code ?? message}` });
-  }
-  throw notInstalled(version);
-}
-
 export const hostIn =
   (home: string): ModuleHost =>
-  version =>
-    required(home, version);
+  version => {
+    try {
+      const module = findInstalled(home, version.hash);
+      if (module !== null) return module;
+    } catch (error) {
+      const missing = notInstalled(version);
+      if (error instanceof FaultError) throw new FaultError({ ...error.toJSON(), data: missing.data });
+      const { code, message } = error as NodeJS.ErrnoException;
+      throw new FaultError({ ...missing, message: `${missing.message}, or cannot read: ${code ?? message}` });
+    }
+    throw notInstalled(version);
+  };

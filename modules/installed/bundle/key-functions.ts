@@ -131,10 +131,8 @@ export function keysProblem(running: string, next: string): string | null {
   const [hidden] = [...before, ...after].flatMap(file => problemLines(file, indirectEntriesIn(file.program)));
   if (hidden !== undefined) return `the key functions cannot be compared, so stored values could be lost: ${hidden}`;
   const kept = keyFunctionsOf(after);
-  const [, lost] =
-    keyFunctionsOf(before)
-      .entries()
-      .find(([text]) => !kept.has(text)) ?? [];
+  const ran = keyFunctionsOf(before);
+  const lost = ran.entries().find(([text]) => !kept.has(text))?.[1];
   if (lost === undefined) return null;
   const place = `${lost.file.path}:${lineOf(lost.file.source, lost.node)}`;
   return (

@@ -67,19 +67,12 @@ async function declarationsOf(rpc: Rpc, owned: string): Promise<Declarations> {
     );
   const { active, scheduled, declarations } = unwrap(await rpc.call('module_get', { name }));
   if (declarations !== null) return declarations as Declarations;
-  throw new FaultError(
-    active === null
-      ? {
-          code: 'NOT_FOUND',
-          message: `the module ${name} runs only from height ${scheduled!.from} on`,
-          hint: 'try again then',
-        }
-      : {
-          code: 'MODULE_NOT_INSTALLED',
-          message: `the node lacks the bundle ${active.hash}`,
-          hint: 'ask another with --rpc',
-        },
-  );
+  if (active === null) {
+    const message = `the module ${name} runs only from height ${scheduled!.from} on`;
+    throw new FaultError({ code: 'NOT_FOUND', message, hint: 'try again then' });
+  }
+  const message = `the node lacks the bundle ${active.hash}`;
+  throw new FaultError({ code: 'MODULE_NOT_INSTALLED', message, hint: 'ask another with --rpc' });
 }
 
 function unknown(what: string, name: string, known: readonly string[]): FaultError {
@@ -122,12 +115,8 @@ async function operationOf(context: SigningContext, kind: string, argument = '{}
     const declared = operations.find(each => each.kind === kind);
     if (declared === undefined && queries.some(({ name }) => name === kind))
       throw usageError(`${kind} is a query`, 'ask it with quorate module query');
-    if (declared === undefined)
-      throw unknown(
-        'operation',
-        kind,
-        operations.map(each => each.kind),
-      );
+    const kinds = operations.map(each => each.kind);
+    if (declared === undefined) throw unknown('operation', kind, kinds);
     json = toBinaryJson(declared.payload, checked(context, kind, declared.payload, json)) as JsonRecord;
   }
   try {
@@ -166,12 +155,8 @@ async function query(name: string, argument: string, options: QueryOptions, comm
   const declared = queries.find(each => each.name === name);
   // At an earlier height, another version may answer.
   const isPast = options.height !== undefined;
-  if (declared === undefined && !isPast)
-    throw unknown(
-      'query',
-      name,
-      queries.map(each => each.name),
-    );
+  const names = queries.map(each => each.name);
+  if (declared === undefined && !isPast) throw unknown('query', name, names);
   const params = isPast
     ? withAddresses(context, declared?.params, json)
     : toJson(declared!.params, checked(context, name, declared!.params, json));

@@ -23,50 +23,29 @@ const rowsOf = ({ name, active, scheduled }: InstalledModule): (readonly unknown
   ...(scheduled ? [rowOf(name, 'scheduled', scheduled)] : []),
 ];
 
-function section(title: string, items: readonly (readonly [line: string, text?: string])[]): string[] {
-  const lines = items.flatMap(([line, text]) => [`  ${line}`, ...(text ? [`      ${text}`] : [])]);
+type Item = readonly [line: string, text?: string];
+
+function section<T>(title: string, items: readonly T[], itemOf: (item: T) => Item): string[] {
+  const lines = items.map(itemOf).flatMap(([line, text]) => [`  ${line}`, ...(text ? [`      ${text}`] : [])]);
   return items.length === 0 ? [] : ['', title, ...lines.map(line => printable(line))];
 }
 
-function declarationLines({
-  name,
-  text,
-  operations,
-  queries,
-  events,
-  refusals,
-  state,
-  tables,
-}: Declarations): string[] {
+function declarationLines(declared: Declarations): string[] {
+  const { name, text, operations, queries, events, refusals, state, tables } = declared;
   return [
     ...(text ? ['', printable(text)] : []),
-    ...section(
-      'operations',
-      operations.map(each => [
-        `${each.kind} ${shapeText(each.payload)}${each.hasSigners ? ', signed by several members' : ''}`,
-        each.text,
-      ]),
-    ),
-    ...section(
-      'queries',
-      queries.map(each => [`${each.name} ${shapeText(each.params)} → ${shapeText(each.result)}`, each.text]),
-    ),
-    ...section(
-      'events',
-      Object.entries(events).map(([kind, attributes]) => [`${kind}: ${Object.keys(attributes).join(', ')}`]),
-    ),
-    ...section(
-      'refusals',
-      Object.entries(refusals).map(([code, sentence]) => [`${code}: ${sentence}`]),
-    ),
-    ...section(
-      'state',
-      state.map(each => [`${each.key}: ${shapeText(each.value)}`, each.text]),
-    ),
-    ...section(
-      'tables',
-      tables.map(each => [`${name}_${each.name}`, each.text]),
-    ),
+    ...section('operations', operations, each => [
+      `${each.kind} ${shapeText(each.payload)}${each.hasSigners ? ', signed by several members' : ''}`,
+      each.text,
+    ]),
+    ...section('queries', queries, each => [
+      `${each.name} ${shapeText(each.params)} → ${shapeText(each.result)}`,
+      each.text,
+    ]),
+    ...section('events', Object.entries(events), ([kind, types]) => [`${kind}: ${Object.keys(types).join(', ')}`]),
+    ...section('refusals', Object.entries(refusals), ([code, sentence]) => [`${code}: ${sentence}`]),
+    ...section('state', state, each => [`${each.key}: ${shapeText(each.value)}`, each.text]),
+    ...section('tables', tables, each => [`${name}_${each.name}`, each.text]),
   ];
 }
 

@@ -91,7 +91,7 @@ export interface TestReceipt extends Receipt {
 export class MemoryLedger {
   readonly #rules: Rules;
   readonly #installed = new Map<Hash, LoadedModule>();
-  /** That blocks have written: the state cannot list them. */
+  /** The keys that blocks have written: the state cannot list them. */
   readonly #keys = new Set<string>();
   #state: BlockState;
   #waitedMs = 0;
@@ -170,7 +170,9 @@ export class MemoryLedger {
     const { weight } = execution.lastWork();
     const executed = execution.finish();
     this.#state = nextState(this.#rules, this.#state, executed, { time, proposer: keyOf('validator'), seal: EMPTY });
-    for (const [changed, value] of executed.changes) this.#keys[value === null ? 'delete' : 'add'](changed);
+    for (const [changed, value] of executed.changes)
+      if (value === null) this.#keys.delete(changed);
+      else this.#keys.add(changed);
     this.#waitedMs = 0;
     return { ...receipt.value, weight, failure: (executed.failures[0]?.error as Error | undefined)?.message ?? null };
   }

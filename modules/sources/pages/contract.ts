@@ -108,12 +108,8 @@ function sourceFacts(address: string, source: ContractSource, names: Names): rea
 
 async function sourceSection(call: RpcCall, address: string, title: string, id: string): Promise<Part> {
   const found = await call('sources_get', { address });
-  if (!found.ok)
-    return section(
-      title,
-      renderResult(found, () => null),
-      id,
-    );
+  const failure = renderResult(found, () => null);
+  if (!found.ok) return section(title, failure, id);
   const source = found.value;
   if (source === null)
     return section(title, html`<p>Nobody has published it. <code>quorate contract publish</code> does that.</p>`, id);

@@ -84,14 +84,10 @@ async function fillNames(call: RpcCall, body: Html): Promise<Html> {
   });
 }
 
-async function fillFromSources(call: RpcCall, body: Html): Promise<Html> {
-  return fillNames(call, await fillDecoded(call, await fillSections(call, body)));
-}
-
 /** It must come before `evmPages`, which fills in the members and amounts that this one adds to a page. */
 export const sourcesPages: ModulePages = {
   routes: { '/contract/:address/source': file, '/contract/:address/view': view },
-  complete: fillFromSources,
+  complete: async (call, body) => fillNames(call, await fillDecoded(call, await fillSections(call, body))),
   operations: {
     'sources.store': described(() => html`Upload of a part of a contract’s source`, { isAuxiliary: () => true }),
     'sources.publish': described<{ contract: string }>(

@@ -62,9 +62,8 @@ export class StructLogger implements Tracer {
     // The cost of a call includes the gas that it passes on, and that of a creation does not.
     if (caller?.last) caller.last.gasCost = caller.last.gas - call.callerGas - (isCreation(call) ? call.gas : 0);
     if (caller) caller.last = null;
-    if (!this.#storages.has(call.to)) this.#storages.set(call.to, {});
     const isDelegated = call.kind === 'DELEGATECALL' || call.kind === 'CALLCODE';
-    const storage = isDelegated ? caller!.storage : this.#storages.get(call.to)!;
+    const storage = isDelegated ? caller!.storage : this.#storages.getOrInsert(call.to, {});
     this.#open.push({ call, storage, last: null, loading: null });
   }
 
