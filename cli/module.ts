@@ -24,6 +24,7 @@ export { listDirectory, readAtMost, readBytes, readLossyText, readText, readText
 export {
   accept,
   integer,
+  type Period,
   parseAddress,
   parseDisplayName,
   parseDuration,
@@ -37,8 +38,8 @@ export {
   parseTimeOption,
   parseTokenSymbol,
   repeatable,
+  withPeriodOptions,
 } from './input/parse.ts';
-export { type Period, withPeriodOptions } from './input/period.ts';
 export { AMOUNT_OPTION, type ChainInfo, chainInfoFromNode, parseBaseUnits, readGenesis } from './ledger/chain-info.ts';
 export { parseOnceName } from './ledger/idempotency.ts';
 export { keepTrying } from './ledger/keep-trying.ts';
@@ -90,6 +91,8 @@ export {
   NOT_KNOWN,
   toDisplayValue,
   toJsonValue,
+  type UnitOf,
+  unitsOfNode,
 } from './output/display-values.ts';
 export { paragraph } from './output/help.ts';
 export { indentedText } from './output/indented-text.ts';
@@ -97,7 +100,6 @@ export { fieldTable, printable, printableLines, table } from './output/layout.ts
 export type { Output } from './output/output.ts';
 export { syncToDisk, writeOutputFile } from './output/output-file.ts';
 export { quoted } from './output/shell.ts';
-export { type UnitOf, unitsOfNode } from './output/units.ts';
 export { moduleFolder } from './package-paths.ts';
 export {
   abortOnTerminationSignal,
@@ -113,8 +115,8 @@ export {
   readWallet,
   readWallets,
   resolveAddress,
+  vaultReports,
 } from './wallet/store.ts';
-export { vaultReports } from './wallet/vault.ts';
 
 /** Loads what reads the database of a stopped node. */
 export const loadSuccession = (): Promise<typeof import('../node/audit/succession.ts')> =>

@@ -10,8 +10,7 @@ import { addSignature } from '../../client/transactions/transaction.ts';
 import { genesisIdIn, parseTransactionFile } from '../../client/transactions/transaction-file.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
-import type { TransactionId } from '../../ledger/types/ids.ts';
-import { isHash } from '../../ledger/types/ids.ts';
+import { isHash, type TransactionId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { type Context, contextOf } from '../context.ts';
 import { usageError } from '../fault.ts';
@@ -24,12 +23,17 @@ import { selectSynced, unlessDown } from '../ledger/nodes.ts';
 import { writeProof } from '../ledger/proof.ts';
 import { timeoutOption, writeSigned } from '../ledger/send.ts';
 import { depthText, inclusionListener, printReceipt, submit } from '../ledger/submit.ts';
-import type { Modules } from '../module-cli.ts';
-import { moduleOf } from '../module-cli.ts';
-import { displayOf, fieldsOf, toDisplayValue } from '../output/display-values.ts';
+import { type Modules, moduleOf } from '../module-cli.ts';
+import {
+  displayOf,
+  fieldsOf,
+  toDisplayValue,
+  type UnitOf,
+  unitsOfGenesis,
+  unitsOfNode,
+} from '../output/display-values.ts';
 import { indentedText } from '../output/indented-text.ts';
 import { printable } from '../output/layout.ts';
-import { type UnitOf, unitsOfGenesis, unitsOfNode } from '../output/units.ts';
 import { PASSPHRASE_OPTION, type PassphraseOptions } from '../wallet/passphrase.ts';
 import { openSignatory } from '../wallet/store.ts';
 

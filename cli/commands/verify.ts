@@ -12,13 +12,11 @@ import type { BlockId, Height } from '../../ledger/types/ids.ts';
 import { contextOf, modulesOf } from '../context.ts';
 import { integer, parseDuration, parseHash } from '../input/parse.ts';
 import { memberAtGenesis, readGenesis } from '../ledger/chain-info.ts';
-import { verifyProofFile } from '../ledger/proof.ts';
+import { escapeNonAscii, stateEntry, verifyProofFile } from '../ledger/proof.ts';
 import type { Fields, Modules } from '../module-cli.ts';
-import { fieldsOf, toDisplayValue } from '../output/display-values.ts';
+import { fieldsOf, toDisplayValue, unitsOfGenesis } from '../output/display-values.ts';
 import { paragraph } from '../output/help.ts';
 import { indentedText } from '../output/indented-text.ts';
-import { escapeNonAscii, stateEntry } from '../output/state-entry.ts';
-import { unitsOfGenesis } from '../output/units.ts';
 
 export function registerVerify(program: Command): void {
   const modules = modulesOf(program);

@@ -20,8 +20,7 @@ import {
 import { genesisOf, type MemberPlan, type NetworkPlan, STAKING_ENGINE, withToken } from '../network/plan.ts';
 import { writeOutputFile } from '../output/output-file.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
-import { endpointOf, isLocal } from './address.ts';
-import { type Card, cardId, keysOf, rolesOf } from './card.ts';
+import { type Card, cardId, endpointOf, isLocal, keysOf, rolesOf } from './card.ts';
 import { readCard } from './card-file.ts';
 import { CARDS_MAX, type GenesisFile, readGenesisFile, withCards } from './genesis-file.ts';
 import { summaryOf, summaryText } from './summary.ts';

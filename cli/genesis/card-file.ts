@@ -21,8 +21,16 @@ import type { PublicKey } from '../../ledger/types/ids.ts';
 import { isJsonObject, parseJson } from '../../ledger/types/json.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
 import { readText } from '../input/input-files.ts';
-import { ADDRESS_FORM, isNodeAddress } from './address.ts';
-import { CARD_PREFIXES_MAX, type Card, checkComplete, checkUnchanged, KEY_NAMES, keysOf } from './card.ts';
+import {
+  ADDRESS_FORM,
+  CARD_PREFIXES_MAX,
+  type Card,
+  checkComplete,
+  checkUnchanged,
+  isNodeAddress,
+  KEY_NAMES,
+  keysOf,
+} from './card.ts';
 
 const FORMAT = 'quorate-card/1';
 /** Many times the largest card. */

@@ -17,8 +17,7 @@ import type { Output } from '../output/output.ts';
 import { writeOutputFile } from '../output/output-file.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import type { PassphraseOptions } from '../wallet/passphrase.ts';
-import { openSignatory, readWallet } from '../wallet/store.ts';
-import { vaultReports } from '../wallet/vault.ts';
+import { openSignatory, readWallet, vaultReports } from '../wallet/store.ts';
 import {
   CARD_PREFIXES_MAX,
   type Card,

@@ -1,5 +1,5 @@
 /** Parses arguments into types of the ledger. Invalid input throws a usage error. */
-import { InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { durationMs } from '../../client/text/duration.ts';
 import { toTimestamp } from '../../client/text/timestamp.ts';
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';
@@ -152,3 +152,14 @@ export function parseMemberSet(text: string, countMax: number): MemberId[] {
   if (members.length > countMax) throw usageError('these are too many members', `give at most ${countMax}`);
   return members;
 }
+
+/** A period as nodes accept it: `since` is inclusive, `until` exclusive. */
+export interface Period {
+  readonly since?: string;
+  readonly until?: string;
+}
+
+export const withPeriodOptions = (command: Command): Command =>
+  command
+    .option('--since <time>', 'start: a date, or a time such as 2026-03-01T08:00:00+01:00', toTimestamp)
+    .option('--until <time>', 'end (exclusive)', toTimestamp);

@@ -8,7 +8,7 @@ import { saveVaultValidatorKey } from '../../node/home/keys.ts';
 import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
-import { vaultOf } from '../wallet/vault.ts';
+import { vaultOf } from '../wallet/store.ts';
 import { checkNewDirectory, createPrivateDirectory } from './new-directory.ts';
 
 /** Systems allow 104 to 108 bytes. */

@@ -16,20 +16,21 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { VaultKey } from '../../client/vault/transit.ts';
+import { Vault, type VaultOptions } from '../../client/vault/vault.ts';
 import { randomBytes } from '../../client/wallet/entropy.ts';
 import { decryptKeys, encryptKeys, type KeyFileHead, keyInVault, parseKeyFile } from '../../client/wallet/key-file.ts';
 import type { Signatory } from '../../client/wallet/signing-key.ts';
 import type { Wallet } from '../../client/wallet/wallet.ts';
 import type { Address } from '../../ledger/types/address.ts';
-import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { didYouMean } from '../../ledger/types/support/edit-distance.ts';
 import type { Context } from '../context.ts';
-import { usageError } from '../fault.ts';
+import { faultLine, usageError } from '../fault.ts';
 import { listDirectory, readText } from '../input/input-files.ts';
 import { normalizeAddress } from '../input/parse.ts';
 import { GIT_IGNORE, hideFromGit } from '../network/directory.ts';
+import type { Output } from '../output/output.ts';
 import { askPassphrase, type PassphraseOptions } from './passphrase.ts';
-import { vaultOf } from './vault.ts';
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 const SUFFIX = '.json';
@@ -261,4 +262,12 @@ export async function openSignatory(
   const key = new VaultKey(vaultOf(output), vaultKey);
   await key.check({ timeoutMs: options.timeout });
   return { address, key };
+}
+
+/** The vault of a command, which says on stderr what it waits for. */
+export const vaultOf = (output: Pick<Output, 'warn'>): Vault => new Vault(vaultReports(output));
+
+export function vaultReports(output: Pick<Output, 'warn'>): VaultOptions {
+  const report = (label: string) => (fault: Fault) => output.warn(faultLine(fault).replace(/^error/, label));
+  return { onWait: report('waiting'), onWarning: report('warning') };
 }

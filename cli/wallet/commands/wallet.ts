@@ -42,9 +42,9 @@ import {
   saveKeyFile,
   saveWallet,
   setAccountName,
+  vaultOf,
   walletPath,
 } from '../store.ts';
-import { vaultOf } from '../vault.ts';
 import { registerWalletBalance, registerWalletProof } from './balance.ts';
 import { registerWalletHistory } from './history.ts';
 import { registerWalletMessages } from './message.ts';

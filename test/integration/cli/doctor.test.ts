@@ -10,10 +10,11 @@ import {
   examinePeers,
   examineSigner,
   judgeClock,
+  judgeConnected,
   judgeHealth,
+  judgeVote,
 } from '../../../cli/doctor/connections.ts';
 import { judgeDisk, judgeEncryption, judgeOpenFileLimit } from '../../../cli/doctor/machine.ts';
-import { judgeConnected, judgeVote } from '../../../cli/doctor/validators.ts';
 import type { StakedValidator } from '../../../client/api.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
 import { type Genesis, genesisId } from '../../../ledger/genesis/genesis.ts';

@@ -1,8 +1,7 @@
 import { expect, it } from 'vitest';
 import { CLI_MODULES } from '../../../../app/cli.ts';
 import { rpcClient } from '../../../../app/client.ts';
-import { fieldsOf, toDisplayValue } from '../../../../cli/output/display-values.ts';
-import { unitsOfNode } from '../../../../cli/output/units.ts';
+import { fieldsOf, toDisplayValue, unitsOfNode } from '../../../../cli/output/display-values.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { genesis as genesisCodec, genesisId } from '../../../../ledger/genesis/genesis.ts';
 import { encode } from '../../../../ledger/types/codec.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { CLI_MODULES } from '../../../../app/cli.ts';
-import { stateEntry } from '../../../../cli/output/state-entry.ts';
+import { stateEntry } from '../../../../cli/ledger/proof.ts';
 import { encode } from '../../../../ledger/types/codec.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import { endedDeal } from '../../../../modules/deals/rules/deal.ts';
