@@ -93,14 +93,11 @@ export async function startTestNetwork(validators = 1): Promise<TestNetwork> {
   await quorate('network', 'create', '--validators', String(validators), '--base-port', '0', '--out', net);
   const nodes = await startNodes();
   const rpc = rpcClient({ urls: nodes.map(node => node.rpcUrl) });
-  const opened = new Map<string, Wallet>();
+  const opened = new Map<string, Promise<Wallet>>();
+  const open = (name: string): Promise<Wallet> =>
+    decryptKeys(readFileSync(join(net, 'wallets', `${name}.json`), 'utf8'), PASSPHRASE).then(unwrap);
   /** Opens a wallet once, because decrypting it takes a fifth of a second. */
-  async function wallet(name: string): Promise<Wallet> {
-    const file = join(net, 'wallets', `${name}.json`);
-    const found = opened.get(name) ?? unwrap(await decryptKeys(readFileSync(file, 'utf8'), PASSPHRASE));
-    opened.set(name, found);
-    return found;
-  }
+  const wallet = (name: string): Promise<Wallet> => opened.getOrInsertComputed(name, open);
   const treasury = await wallet('treasury');
   const administrator = await wallet('org0');
   return {

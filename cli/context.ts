@@ -47,7 +47,7 @@ interface GlobalOptions extends Credentials {
   readonly allowStale?: true;
 }
 
-/** The variables belong together, also if --rpc names other nodes. */
+/** QUORATE_AUTH_TOKEN is for the nodes of QUORATE_RPC, also if --rpc names others. */
 const nodesOfToken = (command: Command): string[] | undefined =>
   command.getOptionValueSourceWithGlobals('authToken') === 'env' && process.env.QUORATE_RPC
     ? process.env.QUORATE_RPC.split(',').filter(url => url.trim() !== '')

@@ -18,16 +18,17 @@ export const terminationSignal = (): Promise<void> =>
     for (const signal of TERMINATION_SIGNALS) process.once(signal, () => resolve());
   });
 
-/** Runs `cleanup` if a signal ends this process. Returns a function that cancels this. */
-export function onTerminationSignal(cleanup: () => void): () => void {
+/** Runs `cleanup` if a signal ends this process. Call the result, or dispose of it, to cancel this. */
+export function onTerminationSignal(cleanup: () => void): (() => void) & Disposable {
   // Run before all other listeners: one that listens once is removed when it is called, and `end` could not count it
   // any more.
   if (cleanups.size === 0) for (const signal of TERMINATION_SIGNALS) process.prependListener(signal, end);
   cleanups.add(cleanup);
-  return () => {
+  const cancel = (): void => {
     if (cleanups.delete(cleanup) && cleanups.size === 0)
       for (const signal of TERMINATION_SIGNALS) process.off(signal, end);
   };
+  return Object.assign(cancel, { [Symbol.dispose]: cancel });
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { orNull } from '../../cli/fault.ts';
 import { GATEWAYS_FOLDER, hasOnlyNetworks } from '../../cli/gateway/wallet-folder.ts';
 import { roundRobinClients } from '../../cli/ledger/nodes.ts';
 import { createNetwork } from '../../cli/network/create.ts';
@@ -131,13 +132,8 @@ function entriesOf(path: string): string[] | null {
   return readdirSync(path);
 }
 
-function isMarked(home: string): boolean {
-  try {
-    return JSON.parse(readFileSync(join(home, MARKER_FILE), 'utf8')).madeBy === MARKER;
-  } catch {
-    return false;
-  }
-}
+const isMarked = (home: string): boolean =>
+  orNull(() => JSON.parse(readFileSync(join(home, MARKER_FILE), 'utf8')).madeBy) === MARKER;
 
 function notOurs(directory: string, why: string): FaultError {
   return new FaultError({

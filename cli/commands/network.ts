@@ -259,7 +259,7 @@ async function up(directory: string, output: Output): Promise<void> {
     if (nodes.some(({ home }) => runningPid(home) !== null))
       output.note(`Nodes are still running. To stop them:\n  ${COMMAND} network down ${quoted(directory)}`);
   };
-  const release = onTerminationSignal(noteRunning);
+  using _listening = onTerminationSignal(noteRunning);
   try {
     const ready = await networkUp(directory, output.progress('Waiting for nodes', nodes.length));
     output.answer({ nodes: ready }, () =>
@@ -276,8 +276,6 @@ async function up(directory: string, output: Output): Promise<void> {
   } catch (error) {
     noteRunning();
     throw error;
-  } finally {
-    release();
   }
 }
 

@@ -243,10 +243,8 @@ async function verify(_options: unknown, command: Command): Promise<void> {
   checkNotRunning(home);
   const { verifyStore } = await import('../../node/audit/store-verification.ts');
   const bars = new Map<string, ReturnType<Output['progress']>>();
-  function show(title: string, done: number, total = done): void {
-    if (!bars.has(title)) bars.set(title, output.progress(title, total));
-    bars.get(title)!(done);
-  }
+  const show = (title: string, done: number, total = done): void =>
+    bars.getOrInsertComputed(title, () => output.progress(title, total))(done);
   const verification = await verifyStore(
     home,
     await modules.loadNode(),

@@ -1,6 +1,5 @@
 /** `genesis assemble`: makes the genesis of a new network from the cards of its founders. */
 
-import { statSync } from 'node:fs';
 import { accountAddress, publicKeyText } from '../../ledger/crypto/keys.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import { isFixed } from '../../ledger/system/validators/parameter-change.ts';
@@ -18,7 +17,7 @@ import {
   noteChosenChainId,
 } from '../network/options.ts';
 import { genesisOf, type MemberPlan, type NetworkPlan, STAKING_ENGINE, withToken } from '../network/plan.ts';
-import { writeOutputFile } from '../output/output-file.ts';
+import { earlierOutput, writeOutputFile } from '../output/output-file.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import { type Card, cardId, endpointOf, isLocal, keysOf, rolesOf } from './card.ts';
 import { readCard } from './card-file.ts';
@@ -142,20 +141,12 @@ function earlierResult(
   options: AssembleOptions,
   rebuild: (basics: Pick<NetworkBasics, 'chainId' | 'genesisTime'>) => GenesisFile,
 ): GenesisFile | null {
-  const { out } = options;
-  if (!statSync(out, { throwIfNoEntry: false })?.size) return null;
-  try {
-    const earlier = readGenesisFile(out);
+  const read = (path: string): GenesisFile | null => {
+    const earlier = readGenesisFile(path);
     const { chainId, genesisTime } = earlier.genesis;
     const isSame = contentOf(rebuild({ chainId, genesisTime })) === contentOf(earlier);
-    if (isSame && allowsChainId(options, chainId)) return earlier;
-  } catch (error) {
-    if (!(error instanceof FaultError)) throw error;
-  }
-  throw new FaultError({
-    code: 'FILE_EXISTS',
-    message: `${out} exists, and is not the genesis of these cards and options`,
-    hint: 'choose another name; or, if no network has started with that file, delete it',
-    data: { path: out },
-  });
+    return isSame && allowsChainId(options, chainId) ? earlier : null;
+  };
+  const hint = 'choose another name; or, if no network has started with that file, delete it';
+  return earlierOutput(options.out, read, 'the genesis of these cards and options', hint);
 }

@@ -1,5 +1,6 @@
 /** `genesis card` and `genesis sign`: make a card, and sign it with the keys that are at hand. */
-import { existsSync, statSync } from 'node:fs';
+
+import { existsSync } from 'node:fs';
 import { publicKeyOf } from '#crypto';
 import { type SigningKey, withSignatureOf } from '../../client/wallet/signing-key.ts';
 import { accountAddress, keyTypeOf, publicKeyText } from '../../ledger/crypto/keys.ts';
@@ -14,7 +15,7 @@ import { usageError } from '../fault.ts';
 import { configOf } from '../network/directory.ts';
 import { indentedText } from '../output/indented-text.ts';
 import type { Output } from '../output/output.ts';
-import { writeOutputFile } from '../output/output-file.ts';
+import { earlierOutput, writeOutputFile } from '../output/output-file.ts';
 import { COMMAND, quoted } from '../output/shell.ts';
 import type { PassphraseOptions } from '../wallet/passphrase.ts';
 import { openSignatory, readWallet, vaultReports } from '../wallet/store.ts';
@@ -170,19 +171,11 @@ function prefixesOf(given: readonly string[]): string[] {
 
 /** Returns the card of the same node that `path` has, if any. Throws FILE_EXISTS if it has anything else. */
 function earlierCard(path: string, { nodeKey }: CardContent): Card | null {
-  if (!statSync(path, { throwIfNoEntry: false })?.size) return null;
-  try {
+  const read = (): Card | null => {
     const card = readDraftCard(path);
-    if (card.nodeKey === nodeKey) return card;
-  } catch (error) {
-    if (!(error instanceof FaultError)) throw error;
-  }
-  throw new FaultError({
-    code: 'FILE_EXISTS',
-    message: `${path} exists, and is not a valid card of this node`,
-    hint: 'choose another name, or move that file away',
-    data: { path },
-  });
+    return card.nodeKey === nodeKey ? card : null;
+  };
+  return earlierOutput(path, read, 'a valid card of this node', 'choose another name, or move that file away');
 }
 
 function report(card: Card, file: string, output: Output): void {

@@ -1,5 +1,5 @@
 /** Reads files and directories that the user names. Errors always include the path. */
-import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
+import { closeSync, type OpenMode, openSync, readdirSync, readSync } from 'node:fs';
 import { decodeText, normaliseUtf8 } from '../../client/text/decode-text.ts';
 import { type Bytes, fromUtf8 } from '../../ledger/types/bytes.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
@@ -7,6 +7,12 @@ import { FaultError } from '../../ledger/types/errors.ts';
 /** The maximum size of a genesis.json, the largest file that commands read. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 const PART_BYTES = 64 * 1024;
+
+/** Opens a file for a `using` declaration, which closes it. */
+export function openFile(path: string, flags: OpenMode, mode?: number): Disposable & { readonly fd: number } {
+  const fd = openSync(path, flags, mode);
+  return { fd, [Symbol.dispose]: () => closeSync(fd) };
+}
 
 /** Reads a file. Throws FILE_TOO_LARGE. */
 export function readBytes(path: string): Bytes {
@@ -25,20 +31,16 @@ export function readBytes(path: string): Bytes {
  */
 export function readAtMost(path: string, bytesMax: number): Bytes | null {
   try {
-    const file = openSync(path, 'r');
-    try {
-      const parts: Bytes[] = [];
-      const part = new Uint8Array(PART_BYTES);
-      for (let length = 0; length <= bytesMax;) {
-        const read = readSync(file, part);
-        if (read === 0) return Buffer.concat(parts);
-        parts.push(part.slice(0, read));
-        length += read;
-      }
-      return null;
-    } finally {
-      closeSync(file);
+    using file = openFile(path, 'r');
+    const parts: Bytes[] = [];
+    const part = new Uint8Array(PART_BYTES);
+    for (let length = 0; length <= bytesMax;) {
+      const read = readSync(file.fd, part);
+      if (read === 0) return Buffer.concat(parts);
+      parts.push(part.slice(0, read));
+      length += read;
     }
+    return null;
   } catch (error) {
     // If a file can be opened but not read, as with a directory, the system error does not include the path.
     const fault = error as NodeJS.ErrnoException;

@@ -58,21 +58,14 @@ export class AttemptFiles implements AttemptStore {
 
   /** The id of an attempt for which no command waits, and that `isLike` selects; null if there is none. */
   findReleased(isLike: (kept: AttemptFile) => boolean): string | null {
-    for (const kept of this.#readAll().filter(isLike)) {
-      const attempt = this.#claim(kept);
-      attempt?.release();
-      if (attempt !== null) return kept.transaction.id;
-    }
-    return null;
+    const attempt = this.#claimFirst(isLike);
+    attempt?.release();
+    return attempt?.transaction.id ?? null;
   }
 
   claim(request: Request): ClaimedAttempt | null {
     const id = requestId(request);
-    for (const kept of this.#readAll()) {
-      const attempt = kept.request === id ? this.#claim(kept) : null;
-      if (attempt !== null) return attempt;
-    }
-    return null;
+    return this.#claimFirst(kept => kept.request === id);
   }
 
   /** Throws HOME_NOT_WRITABLE. */
@@ -116,6 +109,14 @@ export class AttemptFiles implements AttemptStore {
   forget(transaction: string): void {
     const kept = this.#read(transaction);
     if (kept !== null) this.#claim(kept)?.forget();
+  }
+
+  #claimFirst(isLike: (kept: AttemptFile) => boolean): ClaimedAttempt | null {
+    for (const kept of this.#readAll().filter(isLike)) {
+      const attempt = this.#claim(kept);
+      if (attempt !== null) return attempt;
+    }
+    return null;
   }
 
   #claim(kept: KeptAttempt): ClaimedAttempt | null {

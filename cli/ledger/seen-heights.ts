@@ -2,11 +2,13 @@
  * Keeps the highest height that a user's commands have seen of each network, so that the next command reads nothing
  * older. Each is the name of an empty file: commands that run at the same time cannot overwrite each other's.
  */
+
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Sighting, SightingStore } from '../../client/rpc/seen-height.ts';
 import type { Height } from '../../ledger/types/ids.ts';
+import { orNull } from '../fault.ts';
 
 /** Without this bound, every network that was ever tried out would leave a file. */
 const FILES_MAX = 256;
@@ -17,15 +19,7 @@ const SAVE_INTERVAL_MS = 1_000;
 export const seenHeightsDirectory = (): string =>
   join(process.env.XDG_STATE_HOME || join(homedir(), '.local', 'state'), 'quorate', 'seen');
 
-/** A command must also work for a user who cannot write files. */
-function unlessDenied<T>(access: () => T): T | null {
-  try {
-    return access();
-  } catch {
-    return null;
-  }
-}
-
+/** It ignores errors: a command must also work for a user who cannot write files. */
 export function seenHeightFiles(directory: () => string): SightingStore {
   const pathOf = (genesisId: string, height: Height): string => join(directory(), `${genesisId}-${height}`);
   const writtenAt = (path: string): number => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
@@ -52,18 +46,18 @@ export function seenHeightFiles(directory: () => string): SightingStore {
   function flush(): void {
     clearTimeout(timer);
     process.off('exit', flush);
-    for (const [genesisId, { height }] of unsaved) unlessDenied(() => write(genesisId, height));
+    for (const [genesisId, { height }] of unsaved) orNull(() => write(genesisId, height));
     unsaved.clear();
   }
 
   return {
     load: genesisId =>
-      unlessDenied(() => {
+      orNull(() => {
         const height = Math.max(0, ...heightsOf(genesisId));
         return { height, at: writtenAt(pathOf(genesisId, height)) };
       }),
     save(genesisId, sighting, refuted) {
-      if (refuted !== undefined) unlessDenied(() => write(genesisId, sighting.height, refuted));
+      if (refuted !== undefined) orNull(() => write(genesisId, sighting.height, refuted));
       if (unsaved.size === 0) {
         timer = setTimeout(flush, SAVE_INTERVAL_MS).unref();
         process.on('exit', flush);

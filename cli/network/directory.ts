@@ -1,4 +1,5 @@
 /** Reads a directory that `network create` made: its nodes, in order, with their addresses and their genesis. */
+
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { sha256Hex } from '#crypto';
@@ -6,6 +7,7 @@ import { parseGenesis } from '../../ledger/genesis/file.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
+import { orNull } from '../fault.ts';
 import { listDirectory, readTextBytes } from '../input/input-files.ts';
 
 export interface NodeDirectory {
@@ -90,13 +92,7 @@ export function checkSameGenesis(nodes: readonly NodeDirectory[]): void {
   // The usual case, which needs no parsing.
   if (new Set(files.map(file => sha256Hex(readTextBytes(file)))).size < 2) return;
   const genesisIdOf = genesisIdReader();
-  const known = nodes.flatMap(node => {
-    try {
-      return [{ node, id: genesisIdOf(node) }];
-    } catch {
-      return [];
-    }
-  });
+  const known = nodes.flatMap(node => orNull(() => ({ node, id: genesisIdOf(node) })) ?? []);
   const other = known.find(copy => copy.id !== known[0]!.id);
   if (other === undefined) return;
   const [path, otherPath] = [known[0]!.node, other.node].map(pathOf);

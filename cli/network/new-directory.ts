@@ -1,8 +1,10 @@
 /** Creates directories either completely or not at all. */
+
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { isRunning } from '../../node/home/owner.ts';
+import { orNull } from '../fault.ts';
 import { listDirectory } from '../input/input-files.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { hideFromGit } from './directory.ts';
@@ -38,7 +40,7 @@ export async function createDirectory<T>(
   removeStaleDrafts(parent);
   const draft = join(parent, `.${process.pid}-${Date.now()}.draft`);
   const remove = () => rmSync(draft, { recursive: true, force: true });
-  const release = onTerminationSignal(remove);
+  using _listening = onTerminationSignal(remove);
   try {
     mkdirSync(draft, { recursive: true, mode });
     const written = await write(draft);
@@ -49,7 +51,6 @@ export async function createDirectory<T>(
     return written;
   } finally {
     remove();
-    release();
   }
 }
 
@@ -59,15 +60,9 @@ const DRAFT = /^\.(\d{1,10})-\d+\.draft$/;
 function removeStaleDrafts(parent: string): void {
   for (const name of listDirectory(parent)) {
     const pid = DRAFT.exec(name)?.[1];
-    if (pid !== undefined && !isRunning(Number(pid))) removeIfAllowed(join(parent, name));
-  }
-}
-
-function removeIfAllowed(path: string): void {
-  try {
-    rmSync(path, { recursive: true, force: true });
-  } catch {
-    // The draft belongs to another user. It is removed when that user creates a directory here.
+    // The draft of another user is removed when that user creates a directory here.
+    if (pid !== undefined && !isRunning(Number(pid)))
+      orNull(() => rmSync(join(parent, name), { recursive: true, force: true }));
   }
 }
 

@@ -3,8 +3,11 @@
  * parallel, hand out ports in rotation. Their shared counter is the size of a file: appending is atomic, and there is
  * no lock that a killed process could leave behind.
  */
+
 import { randomInt } from 'node:crypto';
-import { closeSync, constants, fstatSync, openSync, readSync, writeSync } from 'node:fs';
+import { constants, fstatSync, readSync, writeSync } from 'node:fs';
+import { orNull } from '../fault.ts';
+import { openFile } from '../input/input-files.ts';
 
 /**
  * Below the range that systems use for outgoing connections, so that none of these takes the port of a node while it
@@ -24,30 +27,23 @@ const ATTEMPTS_MAX = 3;
  * Other programs may be using them. If the file `counter` cannot be written, the ports are random.
  */
 export function reservePorts(count: number, counter = COUNTER): number {
-  return FREE_PORT_MIN + (advance(counter, count) ?? randomInt(RANGE - count));
+  return FREE_PORT_MIN + (orNull(() => advance(counter, count)) ?? randomInt(RANGE - count));
 }
 
 function advance(counter: string, count: number): number | null {
   const { O_RDWR, O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
-  let file: number | undefined;
-  try {
-    // Another user may have put a link or a pipe there.
-    file = openSync(counter, O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0o600);
-    const stats = fstatSync(file);
-    if (!stats.isFile() || stats.nlink !== 1) return null;
-    // Other users have counters of their own, and networks outlive this one.
-    if (stats.size === 0) writeSync(file, new Uint8Array(randomInt(RANGE)));
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      writeSync(file, new Uint8Array(count));
-      const first = (positionIn(file) - count) % RANGE;
-      if (first >= 0 && first + count <= RANGE) return first;
-    }
-    return null;
-  } catch {
-    return null;
-  } finally {
-    if (file !== undefined) closeSync(file);
+  // Another user may have put a link or a pipe there.
+  using file = openFile(counter, O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK, 0o600);
+  const stats = fstatSync(file.fd);
+  if (!stats.isFile() || stats.nlink !== 1) return null;
+  // Other users have counters of their own, and networks outlive this one.
+  if (stats.size === 0) writeSync(file.fd, new Uint8Array(randomInt(RANGE)));
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    writeSync(file.fd, new Uint8Array(count));
+    const first = (positionIn(file.fd) - count) % RANGE;
+    if (first >= 0 && first + count <= RANGE) return first;
   }
+  return null;
 }
 
 /** Where the last write has ended. Node has no `lseek`, so this counts what others have appended since. */

@@ -15,6 +15,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { startWatchdog, type Watchdog } from '../../client/watchdog.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { HOME_DEFAULT } from '../context.ts';
+import { orNull } from '../fault.ts';
+import { openFile } from '../input/input-files.ts';
 import { LAUNCHER } from '../package-paths.ts';
 import { withoutSecrets } from '../wallet/passphrase.ts';
 
@@ -31,24 +33,20 @@ export const listeningText = (home: string): string => `node of ${home} answers 
 
 /** Starts `quorate node start` for `home` as a separate process, which outlives this one and writes to node.log. */
 export function spawnNode(home: string, ...options: readonly string[]): ChildProcess {
-  const log = openSync(logPath(home), 'a', 0o600);
-  try {
-    const args = [LAUNCHER, 'node', 'start', '--home', home, ...options];
-    const env = withoutSecrets(process.env);
-    const child = spawn(process.execPath, args, {
-      detached: true,
-      stdio: ['ignore', log, log],
-      env,
-      // Otherwise Windows opens a console window for each node.
-      windowsHide: true,
-    });
-    child.unref();
-    // The node does this, too, but only once its code is loaded. Until then nobody could stop it.
-    recordPid(home, child.pid!);
-    return child;
-  } finally {
-    closeSync(log);
-  }
+  using log = openFile(logPath(home), 'a', 0o600);
+  const args = [LAUNCHER, 'node', 'start', '--home', home, ...options];
+  const env = withoutSecrets(process.env);
+  const child = spawn(process.execPath, args, {
+    detached: true,
+    stdio: ['ignore', log.fd, log.fd],
+    env,
+    // Otherwise Windows opens a console window for each node.
+    windowsHide: true,
+  });
+  child.unref();
+  // The node does this, too, but only once its code is loaded. Until then nobody could stop it.
+  recordPid(home, child.pid!);
+  return child;
 }
 
 /** Stops the nodes of the network in `directory` if this process is killed. */
@@ -64,12 +62,8 @@ export function runningPid(home: string): number | null {
 const recordPid = (home: string, pid: number): void => writeFileSync(pidPath(home), `${pid}\n`, { mode: 0o644 });
 
 function recordedPid(home: string): number | null {
-  try {
-    const text = readFileSync(pidPath(home), 'utf8');
-    return /^[1-9]\d{0,9}\n?$/.test(text) ? Number(text) : null;
-  } catch {
-    return null;
-  }
+  const text = orNull(() => readFileSync(pidPath(home), 'utf8')) ?? '';
+  return /^[1-9]\d{0,9}\n?$/.test(text) ? Number(text) : null;
 }
 
 /** How often, and at what interval, an empty command line is read again. */
@@ -89,61 +83,36 @@ function linuxCommandLine(pid: number): string {
   }
 }
 
-/** Returns the words of the command line of a process; none if there is no such process, or if it has already ended. */
+/** Returns the words of the command line of a process. Throws, or returns none, if the process has ended. */
 function commandLine(pid: number): string[] {
-  try {
-    if (process.platform === 'linux') return linuxCommandLine(pid).split('\0');
-    const line = execFileSync('ps', ['-ww', '-p', String(pid), '-o', 'command='], { encoding: 'utf8' }).trim();
-    // The path of a home can contain spaces.
-    return line.match(/(?<= --home ).+?(?= --|$)|\S+/g) ?? [];
-  } catch {
-    return [];
-  }
+  if (process.platform === 'linux') return linuxCommandLine(pid).split('\0');
+  const line = execFileSync('ps', ['-ww', '-p', String(pid), '-o', 'command='], { encoding: 'utf8' }).trim();
+  // The path of a home can contain spaces.
+  return line.match(/(?<= --home ).+?(?= --|$)|\S+/g) ?? [];
 }
 
 function isNodeOf(home: string, pid: number): boolean {
   if (HAS_MARKS) return isMarked(home, pid);
-  const words = commandLine(pid);
+  const words = orNull(() => commandLine(pid)) ?? [];
   const start = words.indexOf('start');
   if (start < 1 || words[start - 1] !== 'node') return false;
   const optionIndex = words.indexOf('--home');
   const given =
     optionIndex < 0 ? words.find(word => word.startsWith('--home='))?.slice('--home='.length) : words[optionIndex + 1];
-  const nodeHome = given ?? homeInEnvironment(pid);
+  const nodeHome = given ?? orNull(() => homeInEnvironment(pid));
   // The system does not tell, so trust the pid file.
   if (nodeHome === null) return true;
-  const directory = workingDirectory(pid);
-  return directory === null
-    ? !isAbsolute(nodeHome) || nodeHome === home
-    : isSamePath(resolve(directory, nodeHome), home);
+  const directory = orNull(() => readlinkSync(`/proc/${pid}/cwd`));
+  if (directory === null) return !isAbsolute(nodeHome) || nodeHome === home;
+  const path = resolve(directory, nodeHome);
+  return orNull(() => realpathSync(path) === realpathSync(home)) ?? path === home;
 }
 
-/** Returns the home of a node that was started without --home; null if the system does not tell. */
-function homeInEnvironment(pid: number): string | null {
+/** Returns the home of a node that was started without --home. Throws if the system does not tell. */
+function homeInEnvironment(pid: number): string {
   const prefix = 'QUORATE_HOME=';
-  try {
-    const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
-    return variables.find(variable => variable.startsWith(prefix))?.slice(prefix.length) ?? HOME_DEFAULT;
-  } catch {
-    return null;
-  }
-}
-
-/** Returns the working directory of a process; null if the system does not tell. */
-function workingDirectory(pid: number): string | null {
-  try {
-    return readlinkSync(`/proc/${pid}/cwd`);
-  } catch {
-    return null;
-  }
-}
-
-function isSamePath(a: string, b: string): boolean {
-  try {
-    return realpathSync(a) === realpathSync(b);
-  } catch {
-    return a === b;
-  }
+  const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
+  return variables.find(variable => variable.startsWith(prefix))?.slice(prefix.length) ?? HOME_DEFAULT;
 }
 
 /** Throws NODE_RUNNING if another process is the node of `home`. */

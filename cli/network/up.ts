@@ -1,12 +1,13 @@
 /** Starts every node of a network and waits until all are ready. */
 
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { existsSync, fstatSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { objectOf, tryParseJson } from '../../client/rpc/untrusted-json.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { type OwnNode, ownNode } from '../auth/own-node.ts';
+import { openFile } from '../input/input-files.ts';
 import { checkSameGenesis, configOf, type NodeDirectory, type NodeHome, nodeDirectories } from './directory.ts';
 import { listeningText, logPath, runningPid, spawnNode } from './process.ts';
 import { readiness } from './readiness.ts';
@@ -107,13 +108,9 @@ const hasEnded = (node: StartingNode): boolean => !isOwn(node) && runningPid(nod
 /** What the node has written since this start. Empty if it has no log, because `network up` did not start it. */
 function logOf({ home, logStart }: StartingNode): string {
   if (!existsSync(logPath(home))) return '';
-  const log = openSync(logPath(home), 'r');
-  try {
-    const bytes = Buffer.alloc(Math.max(0, fstatSync(log).size - logStart));
-    return bytes.toString('utf8', 0, readSync(log, bytes, 0, bytes.length, logStart));
-  } finally {
-    closeSync(log);
-  }
+  using log = openFile(logPath(home), 'r');
+  const bytes = Buffer.alloc(Math.max(0, fstatSync(log.fd).size - logStart));
+  return bytes.toString('utf8', 0, readSync(log.fd, bytes, 0, bytes.length, logStart));
 }
 
 const nodeFault = (

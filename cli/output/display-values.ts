@@ -149,9 +149,10 @@ export function unitsOfNode(given: Rpc): UnitOf {
 function remembered<K, V>(fetch: (key: K) => Promise<V | null>): (key: K) => Promise<V | null> {
   const answers = new Map<K, Promise<V | null>>();
   return key => {
-    const answer = answers.get(key) ?? fetch(key);
-    answers.set(key, answer);
-    void answer.then(known => known ?? answers.delete(key));
+    const answer = answers.getOrInsertComputed(key, fetch);
+    void answer.then(known => {
+      if (known === null) answers.delete(key);
+    });
     return answer;
   };
 }

@@ -1,4 +1,5 @@
 /** Writes the files that the user names for the output of a command. */
+
 import {
   chmodSync,
   chownSync,
@@ -11,6 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { FaultError } from '../../ledger/types/errors.ts';
 import { checkContent, checkPlace } from './protected-files.ts';
 
 /**
@@ -50,15 +52,26 @@ export function writeOutputFile(path: string, content: string | Uint8Array, mode
 }
 
 /**
+ * Returns what the same command has written before; null if the file is missing or empty. Throws FILE_EXISTS if `read`
+ * returns null or throws a fault: then the file is not `what` it should be.
+ */
+export function earlierOutput<T>(path: string, read: (path: string) => T | null, what: string, hint: string): T | null {
+  if (!statSync(path, { throwIfNoEntry: false })?.size) return null;
+  try {
+    const earlier = read(path);
+    if (earlier !== null) return earlier;
+  } catch (error) {
+    if (!(error instanceof FaultError)) throw error;
+  }
+  throw new FaultError({ code: 'FILE_EXISTS', message: `${path} exists, and is not ${what}`, hint, data: { path } });
+}
+
+/**
  * Returns once a file is on the disk, or the names in a folder: without this, a renamed file may be missing after a
  * power failure.
  */
 export async function syncToDisk(path: string): Promise<void> {
   // Windows only syncs what is open for writing.
-  const file = await open(path, process.platform === 'win32' ? 'r+' : 'r');
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, process.platform === 'win32' ? 'r+' : 'r');
+  await file.sync();
 }

@@ -1,13 +1,13 @@
 /** The files that the output of a command must never replace: keys, what a node keeps, and private data. */
 
-import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { decodeText } from '../../client/text/decode-text.ts';
 import { parseKeyFile } from '../../client/wallet/key-file.ts';
 import { containsMnemonic } from '../../client/wallet/mnemonic.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { parseConfig } from '../../node/home/config.ts';
-import { readLossyText } from '../input/input-files.ts';
+import { openFile, readLossyText } from '../input/input-files.ts';
 
 interface Place {
   readonly what: string;
@@ -99,13 +99,8 @@ export function checkPlace(path: string): void {
 /** Throws WALLET_EXISTS and FILE_PROTECTED for a regular file that has what must not be lost. */
 export function checkContent(path: string): void {
   const start = Buffer.alloc(START_BYTES);
-  const file = openSync(path, 'r');
-  let text: string;
-  try {
-    text = decodeText(start.subarray(0, readSync(file, start)));
-  } finally {
-    closeSync(file);
-  }
+  using file = openFile(path, 'r');
+  const text = decodeText(start.subarray(0, readSync(file.fd, start)));
   if (parseKeyFile(text).ok) throw refusal(path, 'is a wallet', 'WALLET_EXISTS');
   if (containsMnemonic(text)) throw refusal(path, 'has the recovery words of a wallet');
   const found = CONTENTS.find(([, pattern]) => pattern.test(text));

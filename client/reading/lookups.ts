@@ -8,7 +8,5 @@ export async function lookUpAll<Item, T>(items: readonly Item[], lookUp: (item: 
   async function* open(): AsyncGenerator<Item, void> {
     yield* items;
   }
-  const results: T[] = [];
-  for await (const result of readAhead(open, lookUp, () => LOOKUPS_MAX)) results.push(result);
-  return results;
+  return Array.fromAsync(readAhead(open, lookUp, () => LOOKUPS_MAX));
 }

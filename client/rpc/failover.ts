@@ -62,7 +62,7 @@ export function createFailover<N>(nodes: readonly N[]) {
       return result;
     }
 
-    /** A silent node would use up the time for retries, long after the others have recovered. */
+    /** Asks the busy nodes again meanwhile. Waiting for a silent node would use up the time for retries. */
     async function askRecovering(): Promise<Result<T, Fault>> {
       for (let retries = 0; ;) {
         const due = [...recovering];

@@ -323,7 +323,7 @@ async function callInBatches<M extends MethodName>(
   return results;
 }
 
-/** Many more would keep each other from a node that limits the rate. */
+/** Calls that are repeated at the same time. With many more, a node that limits the rate would refuse them all again. */
 const REPEATED_CALLS_MAX = 4;
 
 /** Replaces answers that a later call can improve on. Stops once one has run out of time, as the others would too. */

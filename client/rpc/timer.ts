@@ -44,10 +44,8 @@ export async function retry<T>(
 
 /** Resolves with `answer`, or with null if there is none after `ms`, which may be negative. */
 export async function withTimeout<T>(answer: Promise<T>, ms: number): Promise<T | null> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const timeout = new Promise<null>(resolve => {
-    timer = startTimer(() => resolve(null), ms);
-  });
+  const { promise: timeout, resolve } = Promise.withResolvers<null>();
+  const timer = startTimer(() => resolve(null), ms);
   try {
     return await Promise.race([answer, timeout]);
   } finally {

@@ -78,7 +78,8 @@ export class BatchSender<T> {
 
   #shrink(refusedCount: number): void {
     this.#countMax = Math.floor(refusedCount / 2);
-    // Try more again ever more rarely: all items may be alike, and the ledger keeps what it refuses.
+    // After each larger batch that fails, wait longer before the next: all items may be alike, and refusals stay on
+    // the ledger.
     if (this.#successes >= this.#successesToGrow) this.#successesToGrow *= 4;
     this.#successes = 0;
   }

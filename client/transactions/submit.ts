@@ -56,9 +56,7 @@ const INCLUSION_POLL_MS = 1_000;
 const WAIT_GRACE_MS = 10_000;
 /** Delay between attempts while no node can serve them. */
 const PAUSE_MS = 500;
-/**
- * It doubles up to this while nodes refuse a transaction that they had accepted, as after its account was suspended.
- */
+/** The delay doubles up to this while nodes refuse what they had accepted, as after its account was suspended. */
 const REFUSED_PAUSE_MS_MAX = 8_000;
 /** How long to wait for an outcome after `validUntil` has passed by the local clock. */
 export const OUTCOME_GRACE_MS = 60_000;

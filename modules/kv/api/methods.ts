@@ -20,6 +20,7 @@ import {
   addressText,
   base64Text,
   type CallContext,
+  type ChainReader,
   consistencyParam,
   countNumber,
   extended,
@@ -143,26 +144,27 @@ const PREFIX = keyValues.path('');
 
 const HINT = 'check the spelling with kv_list, or see its history with kv_getHistory: it may be deleted or expired';
 
+/** Only the time of a block is the same on all nodes. */
+const presentTime = (chain: ChainReader, consistency?: string): number =>
+  chain.status()[consistency === 'linearizable' ? 'time' : 'now'];
+
+/** Returns the value of an idempotency key that earlier rules have let expire and be deleted; null if there is none. */
+async function expiredValueOf(
+  chain: ChainReader,
+  key: string,
+  context: CallContext,
+): Promise<Result<string | null, Fault>> {
+  const oldest = parseIdempotencyKey(key) === null ? null : chain.history && chain.header(chain.history.from);
+  // Such keys were written for a year, so a shorter history is not searched for each new key.
+  if (!oldest || oldest.header.time + TTL_MS_MAX >= presentTime(chain)) return ok(null);
+  const page = await historyPage(chain, kvHistoryId(key), { limit: 2 }, context, each => presentLastChange(each, key));
+  if (!page.ok) return page;
+  const [deleted, written] = page.value.items;
+  if (deleted?.value !== null || !written?.until || written.until >= deleted.time) return ok(null);
+  return ok(isIdempotencyEntry(key, Buffer.from(written.value!, 'base64')) ? written.value : null);
+}
+
 export function kvMethods({ state, chain }: ModulePorts): Method[] {
-  /** Only the time of a block is the same on all nodes. */
-  const presentTime = (consistency?: string): number => chain.status()[consistency === 'linearizable' ? 'time' : 'now'];
-
-  /**
-   * Returns the value of an idempotency key that earlier rules have let expire and be deleted; null if there is none.
-   */
-  async function expiredValueOf(key: string, context: CallContext): Promise<Result<string | null, Fault>> {
-    const oldest = parseIdempotencyKey(key) === null ? null : chain.history && chain.header(chain.history.from);
-    // Such keys were written for a year, so a shorter history is not searched for each new key.
-    if (!oldest || oldest.header.time + TTL_MS_MAX >= presentTime()) return ok(null);
-    const page = await historyPage(chain, kvHistoryId(key), { limit: 2 }, context, each =>
-      presentLastChange(each, key),
-    );
-    if (!page.ok) return page;
-    const [deleted, written] = page.value.items;
-    if (deleted?.value !== null || !written?.until || written.until >= deleted.time) return ok(null);
-    return ok(isIdempotencyEntry(key, Buffer.from(written.value!, 'base64')) ? written.value : null);
-  }
-
   return [
     method({
       name: 'kv_get',
@@ -177,13 +179,13 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
       errors: ['NOT_FOUND', 'NOT_FINAL_YET', 'PRUNED'],
       async handler({ key, height: wanted, consistency }, context) {
         const read = await readVersion(state, wanted, context, (version, height) => {
-          const time = wanted === undefined ? presentTime(consistency) : chain.header(height)!.header.time;
+          const time = wanted === undefined ? presentTime(chain, consistency) : chain.header(height)!.header.time;
           return ok({ found: valueAt(version, key, time), height });
         });
         if (!read.ok) return read;
         const { found, height } = read.value;
         if (found !== null) return ok({ ...presentKeyValue(key, found, chain.status().rulesVersion), height });
-        const expired = wanted === undefined ? await expiredValueOf(key, context) : ok(null);
+        const expired = wanted === undefined ? await expiredValueOf(chain, key, context) : ok(null);
         if (!expired.ok) return expired;
         const data = { height, ...(expired.value !== null && { expiredValue: expired.value }) };
         return err(fault('NOT_FOUND', `the key ${key} has no value`, { hint: HINT, data }));
@@ -217,11 +219,11 @@ export function kvMethods({ state, chain }: ModulePorts): Method[] {
         const cursor = request.cursor ?? after?.slice(prefix.length);
         const page = { ...request, cursor };
         const { newest: minHeight } = state.range();
-        const calledAt = presentTime(consistency);
+        const calledAt = presentTime(chain, consistency);
         return runInTurn('list', context, async () => {
           const entries = await listPage(state, PREFIX + prefix, page, minHeight);
           const newest = state.newest();
-          const now = presentTime(consistency);
+          const now = presentTime(chain, consistency);
           const { rulesVersion } = chain.status();
           // Only the listed values go with the listed keys. Those of a later block would show half of a transaction.
           const present = ([path, bytes]: StateEntry) => {

@@ -176,7 +176,7 @@ export class Waiter {
     return place.isLockFree;
   }
 
-  /** Once even if the lock is free by now: others that have lost the race for it see the same, and would race again. */
+  /** The first ticket is written even if the lock is free by now: otherwise all who lost the race would race again. */
   #needsTicket(place: Place): boolean {
     return !place.hasTicket && this.#writes < (isFirst(place) ? 1 : TICKET_WRITES_MAX);
   }
