@@ -4,7 +4,7 @@ import type { RpcCall } from '../../../../explorer/page-handler.ts';
 import { keyValues } from '../../../../ledger/system/kv/key-value.ts';
 import { type Bytes, compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
-import { kvMethods } from '../../../../modules/kv/api/index.ts';
+import { kvMethods } from '../../../../modules/kv/api/methods.ts';
 import { contentsOf, type Entry, type ListCursor } from '../../../../modules/kv/pages/keys.ts';
 import { kvPages } from '../../../../modules/kv/pages/module.ts';
 import type { StateReader } from '../../../../node/rpc/ports.ts';
