@@ -14,8 +14,8 @@ import { trace } from '../../modules/supply/queries/connected-trace.ts';
 import { eventsOf } from '../../modules/supply/queries/events.ts';
 import { contentsPage, inbound, inventory } from '../../modules/supply/queries/inventory.ts';
 import { itemOf } from '../../modules/supply/queries/item.ts';
+import { recall } from '../../modules/supply/queries/recall.ts';
 import { parseId } from '../../modules/supply/rules/epcis/epc-id.ts';
-import { recall } from '../../modules/supply/rules/recall/recall.ts';
 import {
   commission,
   declared,

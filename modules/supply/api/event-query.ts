@@ -6,10 +6,10 @@ import { fault, findMember, parsePeriod } from '../../../node/module.ts';
 import { findMentions, hashIn, heightsOf, resolveEvent } from '../queries/events.ts';
 import { isRecorded } from '../queries/item.ts';
 import { descriptionsInForce } from '../queries/master-data/lookup.ts';
+import { itemsOfLots } from '../queries/recall-reach.ts';
 import { CANONICAL_DOMAIN, type Id } from '../rules/epcis/epc-id.ts';
 import { hashUri } from '../rules/epcis/event-hash.ts';
 import type { Reader } from '../rules/recall/reader.ts';
-import { itemsOfLots } from '../rules/recall/recall-reach.ts';
 import { eventRecords } from '../rules/record.ts';
 import { withDescendants } from './epcis/master-data-filters.ts';
 import {

@@ -31,6 +31,7 @@ import {
 } from '../../../node/module.ts';
 import { eventIndex } from '../indexes/event-index.ts';
 import { eventOf } from '../queries/events.ts';
+import { countRecalled } from '../queries/recall-ends.ts';
 import { formatDecimal } from '../rules/epcis/decimal.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Party, Quantity, RecordedContent } from '../rules/epcis/event.ts';
@@ -38,7 +39,6 @@ import { EVENT_TYPES } from '../rules/epcis/fields.ts';
 import { recalled } from '../rules/epcis/vocabulary.ts';
 import { itemLot } from '../rules/items/item.ts';
 import type { Reader } from '../rules/recall/reader.ts';
-import { countRecalled } from '../rules/recall/recallers.ts';
 import { toEventQuery } from './event-query.ts';
 import { type FoundEvent, SEARCH_COST, searchCursor, searchEvents } from './event-search.ts';
 import { epcText, eventRecordObject, idOrNull, idText, textOrNull } from './schemas.ts';

@@ -19,6 +19,7 @@ import {
   text,
   type ValueOf,
 } from '../../../node/module.ts';
+import { recall, recallByEvent } from '../queries/recall.ts';
 import {
   type EndedRecall,
   endedRecallsOf,
@@ -29,7 +30,6 @@ import {
 import type { Id } from '../rules/epcis/epc-id.ts';
 import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
 import type { Reader } from '../rules/recall/reader.ts';
-import { recall, recallByEvent } from '../rules/recall/recall.ts';
 import { eventRecords } from '../rules/record.ts';
 import { endedRecallObject, epcText, nearestRecall, recallObject, recallStep } from './schemas.ts';
 import { parseRecordedEpc, presentEvent } from './things.ts';

@@ -17,9 +17,9 @@ import {
   timeText,
   transactionIdText,
 } from '../../../node/module.ts';
+import { REASONS } from '../queries/recall.ts';
+import { CONCERNS } from '../queries/recall-answers.ts';
 import { ORIGINS } from '../rules/items/item.ts';
-import { REASONS } from '../rules/recall/recall.ts';
-import { CONCERNS } from '../rules/recall/recall-lookup.ts';
 
 export const epcText = showing(
   'urn:epc:id:sgtin:4012345.011111.9',

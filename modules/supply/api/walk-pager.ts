@@ -15,9 +15,9 @@ import {
   runInTurn,
   runSteps,
 } from '../../../node/module.ts';
+import type { Walk } from '../queries/paged-walk.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Reader } from '../rules/recall/reader.ts';
-import type { Walk } from '../rules/recall/trace.ts';
 
 /** The number of calls that a page of a trace or recall counts as: it may follow thousands of links. */
 export const WALK_COST = 20;

@@ -15,7 +15,7 @@ import { joinPages } from '../../../client/reading/pages.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
 import { parseScannedId } from '../queries/barcode.ts';
-import { UNDECIDED } from '../rules/recall/recall-lookup.ts';
+import { isUndecided } from '../rules/recall/search.ts';
 
 export interface RecallStatus {
   /**
@@ -56,7 +56,7 @@ export async function fetchRecallStatus(
   const asOf = newest.ok ? newest.value.header.time : null;
   const found = await collect(page => call('supply_getRecalls', { epc, ...page }), itemsMax);
   // Confirmed recalls come first.
-  const decisive = found.items.find(({ concern }) => !UNDECIDED.includes(concern));
+  const decisive = found.items.find(({ concern }) => !isUndecided(concern));
   const status = { recalled: decisive !== undefined || null, ...found, asOf, ended: [] };
   if (found.incompleteReason !== null || found.items.length > 0)
     return { ...status, ...(decisive?.unconfirmed && { unconfirmed: true }) };

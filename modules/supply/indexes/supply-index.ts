@@ -1,10 +1,24 @@
 import type { StateIndex } from '../../../node/module.ts';
 import { createNameIndex } from '../queries/master-data/names.ts';
 import { createParentIndex } from '../queries/master-data/parents.ts';
-import { createTimelines } from '../rules/recall/timelines.ts';
-import { listedKeys } from '../rules/recall/uncounted.ts';
+import { uncountedPrefix } from '../rules/recall/reader.ts';
+import { createTimelines } from './timelines.ts';
 
-/** The keys that the queries of queries/ and rules/recall/ list. */
+const MOVED = 'supply/moved/';
+
+/** A third of all entries, or more. Queries never list them, so that nodes need not keep their keys in order. */
+const UNLISTED = /^supply\/(?:effects|event|item)\//;
+
+/** The keys under which an entry of the state is listed: mostly its own, but see {@link uncountedPrefix}. */
+export function listedKeys(key: string): readonly string[] {
+  if (UNLISTED.test(key)) return [];
+  if (!key.startsWith(MOVED)) return [key];
+  const [lot, ...place] = key.slice(MOVED.length).split('/');
+  const hash = place.pop();
+  return [key, `${uncountedPrefix(place.join('/'))}${lot}/${hash}`];
+}
+
+/** The keys that queries list. */
 export const supplyIndex: StateIndex = {
   type: 'state',
   name: 'supply index',

@@ -2,25 +2,15 @@
  * Traces with all connections. A walk yields each thing once, after the first thing that led to it, but several others
  * can have led to it, too.
  */
+
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { isUnconfirmed } from '../rules/conflicts/conflict.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
-import { containmentsOf } from '../rules/recall/containments.ts';
+import { containmentsOf, isPart } from '../rules/recall/containments.ts';
+import { inputsUntil, lotsOf, outputsSince, thingsOf, transformationsOf } from '../rules/recall/links.ts';
 import type { Reader } from '../rules/recall/reader.ts';
-import {
-  type Direction,
-  inputsUntil,
-  isPart,
-  lotEdges,
-  outputsSince,
-  pagedWalk,
-  THINGS_MAX,
-  type TraceStep,
-  thingsOf,
-  transformationsOf,
-  type Walk,
-  walk,
-} from '../rules/recall/trace.ts';
+import { pagedWalk, type Walk } from './paged-walk.ts';
+import { type Direction, THINGS_MAX, type TraceStep, walk } from './trace.ts';
 
 export interface ConnectedStep extends TraceStep {
   /** Other things on the same page that lead to this one directly. */
@@ -50,7 +40,7 @@ function* connectionsOf(reader: Reader, things: ReadonlyMap<string, unknown>): G
     return inputs;
   }
   for (const uri of things.keys()) {
-    for (const edge of lotEdges(reader, uri, 'upstream', 'verified')) yield edge && [edge.id, uri, edge.unconfirmed];
+    for (const edge of lotsOf(reader, uri)) yield edge && [edge.id, uri, edge.unconfirmed];
     for (const [transformation, event] of transformationsOf(reader, 'making', uri)) {
       yield;
       const since = outputsSince(reader, event);

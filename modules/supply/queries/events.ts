@@ -10,9 +10,11 @@ import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
 import { eventsById, standsBy } from '../rules/event-ids.ts';
 import { type Containment, walkContainments } from '../rules/recall/containments.ts';
 import { ALWAYS } from '../rules/recall/periods.ts';
-import { keysUnder, type Page, type Reader } from '../rules/recall/reader.ts';
+import { keysUnder, type Reader } from '../rules/recall/reader.ts';
 import { declarationRecords, type EventRecord, eventRecords, sortableTime, witnesses } from '../rules/record.ts';
 import { segment } from '../rules/state-keys.ts';
+import type { Page } from './keys.ts';
+import { keysByTime } from './timelines.ts';
 
 /** One event of an id's history. */
 export interface EventAnswer extends EventRecord {
@@ -89,7 +91,7 @@ export function* findMentions(
     }
   }
   function* findInContainers(isClaimed: boolean, counts: (containment: Containment) => boolean): Coroutine<void> {
-    const options = { counts, followed: new Map() };
+    const options = { keys: keysByTime, counts, followed: new Map() };
     for (const containment of walkContainments(reader, new Map([[id.uri, ALWAYS]]), 'around', options)) {
       yield;
       if (!containment) continue;

@@ -2,10 +2,10 @@
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import { contentsOf } from '../rules/items/contents.ts';
 import { heldBy, insideOf, type Place, placePath } from '../rules/items/place.ts';
-import { keysUnder, type Page, type Reader } from '../rules/recall/reader.ts';
-import { uncountedPrefix, uncountedUnder } from '../rules/recall/uncounted.ts';
-import { quantityAt } from '../rules/recall/whereabouts.ts';
+import { keysUnder, type Reader, uncountedPrefix, uncountedUnder } from '../rules/recall/reader.ts';
 import { segment, thingOfPath, uriOfSegment } from '../rules/state-keys.ts';
+import type { Page } from './keys.ts';
+import { quantityAt } from './whereabouts.ts';
 
 /** An item, or an amount of a lot. */
 export interface StockLine {

@@ -5,10 +5,11 @@ import type { Id } from '../rules/epcis/epc-id.ts';
 import { isLocation } from '../rules/items/containers.ts';
 import { containersAround, itemLot, items, lots, type Origin } from '../rules/items/item.ts';
 import { issuerOf } from '../rules/items/registration.ts';
-import { idsOf, type Reader } from '../rules/recall/reader.ts';
-import { type LotStock, stockOf, UNKNOWN, type Whereabouts, whereabouts } from '../rules/recall/whereabouts.ts';
+import type { Reader } from '../rules/recall/reader.ts';
 import { eventRecords, isVoid } from '../rules/record.ts';
 import { segment } from '../rules/state-keys.ts';
+import { idsOf } from './keys.ts';
+import { type LotStock, stockOf, UNKNOWN, type Whereabouts, whereabouts } from './whereabouts.ts';
 
 export interface ItemAnswer {
   /** Canonical id. */

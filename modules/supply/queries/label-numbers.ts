@@ -1,7 +1,8 @@
 /** Finds items and lots by their number alone, without the GTIN of their product. */
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../rules/epcis/epc-id.ts';
-import { isListed, LAST, type Page, type Reader } from '../rules/recall/reader.ts';
+import { isListed, type Reader } from '../rules/recall/reader.ts';
+import { LAST, type Page } from './keys.ts';
 
 /**
  * Products that are tried for one page. Without this limit, a member could make it take any time by naming new ones.

@@ -3,8 +3,8 @@ import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { itemLot, items } from '../rules/items/item.ts';
 import { placePath } from '../rules/items/place.ts';
 import type { Reader } from '../rules/recall/reader.ts';
-import { itemsOfLots } from '../rules/recall/recall-reach.ts';
-import { type Whereabouts, whereabouts } from '../rules/recall/whereabouts.ts';
+import { itemsOfLots } from './recall-reach.ts';
+import { type Whereabouts, whereabouts } from './whereabouts.ts';
 
 export interface ItemCount extends Whereabouts {
   readonly count: number;

@@ -1,9 +1,10 @@
 /** Finds lots by a part of their number, as far as it can be read on a damaged label. */
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { classUriOf, lotNumberOf } from '../rules/epcis/epc-id.ts';
-import { idAfter, LAST, type Page, type Reader } from '../rules/recall/reader.ts';
-import { thingsOfClass } from '../rules/recall/things-of-class.ts';
+import type { Reader } from '../rules/recall/reader.ts';
 import { segment } from '../rules/state-keys.ts';
+import { idAfter, LAST, type Page } from './keys.ts';
+import { thingsOfClass } from './things-of-class.ts';
 
 /** Lots that are looked at for one page, at a few microseconds each. */
 const LOTS_READ_MAX = 100_000;

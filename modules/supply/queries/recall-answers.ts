@@ -1,18 +1,40 @@
-/** What nodes answer about the recalls of a thing: the findings of `recall-lookup.ts`, marked and within limits. */
+/** What nodes answer about the recalls of a thing: the findings of `rules/recall/search.ts`, marked and within limits. */
 
-import type { Hash } from '../../../ledger/types/ids.ts';
+import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
+import type { Lookups } from '../rules/recall/lookups.ts';
 import { isListed, keysUnder, type Reader } from '../rules/recall/reader.ts';
-import { findRecallCandidates, isRuledOut, type RecallCandidates } from '../rules/recall/recall-candidates.ts';
-import { type Concern, type FoundRecall, findings, UNDECIDED } from '../rules/recall/recall-lookup.ts';
-import { isEveryItemRecalled } from '../rules/recall/recalled-lot.ts';
-import { endOf, formerRecallersOf, type RecallEnd } from '../rules/recall/recallers.ts';
-import { type Findings, pagedWalk, TRUNCATED, type Walk } from '../rules/recall/trace.ts';
+import { type FoundRecall, findRecalls, isEveryItemRecalled, isUndecided } from '../rules/recall/search.ts';
 import { segment } from '../rules/state-keys.ts';
 import { type EventAnswer, eventOf } from './events.ts';
+import { type Findings, pagedWalk, TRUNCATED, type Walk } from './paged-walk.ts';
+import { findRecallCandidates, isRuledOut, lookupsWith, type RecallCandidates } from './recall-candidates.ts';
+import { endOf, formerRecallersOf, type RecallEnd } from './recall-ends.ts';
 
-interface Found extends FoundRecall {
+/** The concerns of the search, and `allItems`: like `itemsOfIt`, for a lot of which a recall concerns each item. */
+export const CONCERNS = [
+  'itself',
+  'itsLot',
+  'itsClass',
+  'wasIn',
+  'madeFrom',
+  'contains',
+  'contained',
+  'itemsOfIt',
+  'allItems',
+  'perhaps',
+] as const;
+type Concern = (typeof CONCERNS)[number];
+
+interface Found {
+  /** The recalled thing. */
+  readonly id: string;
+  readonly concern: Concern;
+  /** The members that still state that it is recalled: its maker first, then those that stated it first. */
+  readonly members: readonly MemberId[];
+  /** The first event, by event time, in which the first of these members recalled it. */
+  readonly event: Hash;
   /** Whether the recall, or every way from it to the thing, has a flagged event. */
   readonly unconfirmed: boolean;
 }
@@ -34,23 +56,25 @@ export type NearestRecall = Concern | 'unconfirmed' | 'none' | 'unknown';
  */
 const ENTRIES_MAX = 50_000;
 
+function marked({ id, concern, eventByMember, maker }: FoundRecall, unconfirmed: boolean): Found {
+  // Otherwise anybody could make the recall of a maker look like a claim of its own.
+  const members = [...eventByMember.keys()].sort((a, b) => Number(b === maker) - Number(a === maker));
+  return { id, concern, members, event: eventByMember.get(members[0]!)!, unconfirmed };
+}
+
 /** Yields the recalls to which confirmed events lead, and then those that rest on a flagged one. */
-function* markedFindings(
-  reader: Reader,
-  start: string,
-  candidates: RecallCandidates,
-): Generator<Found | undefined, void> {
-  const only = reader.list('supply/conflict/', null, 1).length === 0 ? null : { hasSkipped: false };
+function* markedFindings(lookups: Lookups, start: string): Generator<Found | undefined, void> {
+  const only = lookups.reader.list('supply/conflict/', null, 1).length === 0 ? null : { hasSkipped: false };
   const confirmed = new Map<string, Concern>();
-  for (const found of findings(reader, start, candidates, only)) {
+  for (const found of findRecalls(lookups, start, only)) {
     if (found !== undefined) confirmed.set(found.id, found.concern);
-    yield found && { ...found, unconfirmed: false };
+    yield found && marked(found, false);
   }
   if (!only?.hasSkipped) return;
-  for (const found of findings(reader, start, candidates)) {
+  for (const found of findRecalls(lookups, start, null)) {
     const before = found && confirmed.get(found.id);
-    const isNew = before === undefined || (UNDECIDED.includes(before) && !UNDECIDED.includes(found!.concern));
-    yield found && isNew ? { ...found, unconfirmed: true } : undefined;
+    const isNew = before === undefined || (isUndecided(before) && !isUndecided(found!.concern));
+    yield found && isNew ? marked(found, true) : undefined;
   }
 }
 
@@ -63,9 +87,9 @@ function* bounded<T>(found: Generator<T | undefined, void>): Findings<T> {
   }
 }
 
-function* isWholeLotRecalled(reader: Reader, lot: string, candidates: RecallCandidates): Coroutine<boolean> {
-  const hasAmounts = ['balance', 'moved'].some(family => isListed(reader, family, lot));
-  return !hasAmounts && (yield* isEveryItemRecalled(reader, lot, candidates));
+function* isWholeLotRecalled(lookups: Lookups, lot: string): Coroutine<boolean> {
+  const hasAmounts = ['balance', 'moved'].some(family => isListed(lookups.reader, family, lot));
+  return !hasAmounts && (yield* isEveryItemRecalled(lookups, lot, () => true));
 }
 
 /** Runs a check for up to `stepsMax` steps. It counts as false if it needs more. */
@@ -89,9 +113,10 @@ export function* nearestRecalls(reader: Reader, uris: readonly string[]): Corout
   if (!hasRecalls(reader)) return uris.map(() => 'none');
   let remaining = ENTRIES_MAX;
   const candidates = yield* findRecallCandidates(reader, uris);
+  const lookups = lookupsWith(reader, candidates);
   function* nearest(uri: string, others: number): Coroutine<NearestRecall> {
     const reserved = (remaining / (others + 1)) * others;
-    for (const found of markedFindings(reader, uri, candidates)) {
+    for (const found of markedFindings(lookups, uri)) {
       if (found !== undefined) return found.unconfirmed ? 'unconfirmed' : found.concern;
       if (remaining <= reserved) return 'unknown';
       remaining -= 1;
@@ -108,7 +133,7 @@ export function* nearestRecalls(reader: Reader, uris: readonly string[]): Corout
   // The first things were checked before it was known what recalls lead to, and how little the others would need.
   yield* check(open.filter(uri => concerns.get(uri) === 'unknown'));
   for (const lot of open.filter(uri => concerns.get(uri) === 'itemsOfIt')) {
-    const [isWhole, steps] = yield* within(isWholeLotRecalled(reader, lot, candidates), remaining);
+    const [isWhole, steps] = yield* within(isWholeLotRecalled(lookups, lot), remaining);
     remaining -= steps;
     if (isWhole) concerns.set(lot, 'allItems');
   }
@@ -125,14 +150,14 @@ export function recallsOf(
 ): Walk<RecallAnswer> {
   function* all(): Findings<Found> {
     if (!hasRecalls(reader)) return;
-    const candidates = yield* search;
+    const lookups = lookupsWith(reader, yield* search);
     let isWhole: boolean | undefined;
-    for (const found of bounded(markedFindings(reader, uri, candidates))) {
+    for (const found of bounded(markedFindings(lookups, uri))) {
       if (found === undefined || found === TRUNCATED || !isOfItems(found)) {
         yield found;
         continue;
       }
-      isWhole ??= (yield* within(isWholeLotRecalled(reader, uri, candidates), ENTRIES_MAX))[0];
+      isWhole ??= (yield* within(isWholeLotRecalled(lookups, uri), ENTRIES_MAX))[0];
       yield isWhole ? { ...found, concern: 'allItems' } : found;
     }
   }
@@ -154,7 +179,11 @@ function* lastEnded(reader: Reader, id: string): Coroutine<{ readonly event: Has
 export function endedRecallsOf(reader: Reader, { uri }: Pick<Id, 'uri'>): Walk<EndedRecall> {
   type Ended = Omit<EndedRecall, 'event'> & { readonly event: Hash };
   function* ended(candidates: RecallCandidates): Generator<Ended | undefined, void> {
-    for (const found of findings(reader, uri, candidates, { hasSkipped: false }, formerRecallersOf)) {
+    const lookups: Lookups = {
+      ...lookupsWith(reader, candidates),
+      recallersOf: (id, event) => formerRecallersOf(reader, id, event),
+    };
+    for (const found of findRecalls(lookups, uri, { hasSkipped: false })) {
       const last = found && (yield* lastEnded(reader, found.id));
       yield found && last ? { id: found.id, concern: found.concern, ...last } : undefined;
     }

@@ -5,17 +5,9 @@
 import { type ModuleState, type Outcome, refuse, weigh } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
+import { amountIn, askedId, askedName, holderIn, Unanswered, type UnansweredCode, wasDeliveredIn } from './answers.ts';
 import { ID_BYTES_MAX, type Id } from './epcis/epc-id.ts';
 import { heldBy } from './items/place.ts';
-import {
-  amountIn,
-  askedId,
-  askedName,
-  holderIn,
-  Unanswered,
-  type UnansweredCode,
-  wasDeliveredIn,
-} from './recall/answers.ts';
 import { isRecalledIn } from './recall/recall-verdict.ts';
 
 export type Answer<T> = Outcome<{ readonly value: T }>;

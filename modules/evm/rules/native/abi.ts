@@ -1,10 +1,9 @@
 /** As much of Solidity's ABI as the native contracts need. */
 import type { Context } from '../../../../ledger/module/operation.ts';
 import { type Bytes, concatBytes, EMPTY, fromUtf8, utf8 } from '../../../../ledger/types/bytes.ts';
-import { Unanswered } from '../../../supply/rules/recall/answers.ts';
-import type { Reader } from '../../../supply/rules/recall/reader.ts';
+import { Unanswered } from '../../../supply/rules/answers.ts';
 import { bytesOf, hexOf } from '../addresses.ts';
-import type { Hex, Log, NativeCall, NativeResult } from '../port.ts';
+import type { Hex, Log, NativeCall, NativeResult, Weigh } from '../port.ts';
 
 const WORD = 32;
 const ERROR_SELECTOR = '0x08c379a0';
@@ -102,8 +101,8 @@ export function revertReasonOf(output: Bytes): string | null {
 
 export interface NativeContext
   extends Pick<Context, 'chainId' | 'state' | 'height' | 'time' | 'limits' | 'rulesVersion'> {
-  /** Set only for a run that is not recorded: the node's index of goods, or null if that is of another state. */
-  readonly supplyIndex?: Reader | null;
+  /** Set only for a run that is not recorded: whether a node passes on this answer of version 6 about a recall. */
+  readonly isRightAnswer?: (answer: boolean, uri: string, member: string | null, weigh: Weigh) => boolean;
 }
 
 /** The functions of a native contract, by selector. */

@@ -1,11 +1,11 @@
 import { ANCHORS_READ, DELIVERIES_KEPT, KEYS_LISTED } from '../../../../ledger/rules-version.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
+import { amountIn, askedId, askedName, holderIn, wasDeliveredIn } from '../../../supply/rules/answers.ts';
 import { membersRecalling } from '../../../supply/rules/custody/recall-statements.ts';
 import { classUriOf, type Id } from '../../../supply/rules/epcis/epc-id.ts';
 import { itemLot } from '../../../supply/rules/items/item.ts';
 import { heldBy, insideOf, type Place } from '../../../supply/rules/items/place.ts';
-import { amountIn, askedId, askedName, holderIn, wasDeliveredIn } from '../../../supply/rules/recall/answers.ts';
-import { isRecalledIn, searchRecalls } from '../../../supply/rules/recall/recall-verdict.ts';
+import { isRecalledIn } from '../../../supply/rules/recall/recall-verdict.ts';
 import type { NativeCall, NativeResult, Weigh } from '../port.ts';
 import { memberOf } from '../state.ts';
 import { type Arguments, dispatch, type NativeContext, Reverted, returnText, returnWord } from './abi.ts';
@@ -16,7 +16,7 @@ const idAt = (args: Arguments, position: number): Id => askedId(args.text(positi
 const nameAt = (args: Arguments, position: number): string => askedName(args.text(position));
 
 export function callLedger(context: NativeContext, weigh: Weigh, call: NativeCall): NativeResult {
-  const { state, rulesVersion, supplyIndex } = context;
+  const { state, rulesVersion, isRightAnswer } = context;
 
   const amountOf = (args: Arguments, at: Place): NativeResult =>
     returnWord(amountIn(state, idAt(args, 0), nameAt(args, 1), at));
@@ -29,8 +29,7 @@ export function callLedger(context: NativeContext, weigh: Weigh, call: NativeCal
     const recallers = recallersOf(id);
     const member = readMember();
     const answer = member === null ? recallers.length > 0 : recallers.includes(member);
-    if (supplyIndex === undefined) return answer;
-    if (supplyIndex !== null && searchRecalls(supplyIndex, weigh, id.uri, member) === answer) return answer;
+    if (isRightAnswer === undefined || isRightAnswer(answer, id.uri, member, weigh)) return answer;
     throw new Reverted('RECALL_NEEDS_RULES_7');
   }
 

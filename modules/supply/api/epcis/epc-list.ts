@@ -4,7 +4,8 @@ import * as v from 'valibot';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { encodeCursor, type Page, pageParams, parameterError } from '../../../../node/module.ts';
-import { LAST, type Reader, segmentsUnder } from '../../rules/recall/reader.ts';
+import { LAST, segmentsUnder } from '../../queries/keys.ts';
+import type { Reader } from '../../rules/recall/reader.ts';
 import { uriOfSegment } from '../../rules/state-keys.ts';
 
 const HISTORIES = 'supply/history/';

@@ -9,8 +9,9 @@ import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { digitsOf } from '../../rules/epcis/epc-id.ts';
 import { issuerOf } from '../../rules/items/registration.ts';
 import { type Description, descriptions, MASTER_DATA_PREFIX } from '../../rules/master-data/describe.ts';
-import { keysUnder, type Page, type Reader } from '../../rules/recall/reader.ts';
+import { keysUnder, type Reader } from '../../rules/recall/reader.ts';
 import { uriOfSegment } from '../../rules/state-keys.ts';
+import type { Page } from '../keys.ts';
 import { namesIn } from './lookup.ts';
 
 /** Followed by `<word>/<id>/<member>`. */

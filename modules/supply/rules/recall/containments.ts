@@ -1,14 +1,12 @@
 /** Which things were in which containers, and when. Void events are ignored. */
 
 import type { Hash, Millis } from '../../../../ledger/types/ids.ts';
-import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { containments } from '../items/containers.ts';
 import { DEPTH_MAX } from '../items/contents.ts';
-import { isVoid } from '../record.ts';
+import { eventRecords, isVoid } from '../record.ts';
 import { segment, type Thing, thingOfPath, uriOfSegment } from '../state-keys.ts';
-import { ALWAYS, addPeriod, FOR_EVER, type Period, periodsWithin } from './periods.ts';
-import { keysUnder, LOOKUPS_PER_STEP, type Reader, SKIPPED_PER_STEP } from './reader.ts';
-import { type Family, keysDuring } from './timelines.ts';
+import { addPeriod, FOR_EVER, type Period, periodsWithin } from './periods.ts';
+import { keysUnder, type Reader, VISITS_PER_STEP } from './reader.ts';
 
 /** A thing in a container, both given by their ids. */
 export interface Containment {
@@ -29,51 +27,64 @@ function readContainment(reader: Reader, thing: Thing, container: string, record
   return { thing: thing.uri, container, from: entry.from, until: Math.max(entry.from, until), record };
 }
 
-function* keysOf(reader: Reader, family: Family, uri: string, periods: readonly Period[]): Coroutine<Iterable<string>> {
-  return (yield* keysDuring(reader, family, uri, periods)) ?? keysUnder(reader, `supply/${family}/${segment(uri)}/`);
-}
+/** Whether a thing was built into the other, and not packed into it. */
+export const isPart = (reader: Reader, { record }: Containment): boolean =>
+  eventRecords.get(reader, record)!.type === 'AssociationEvent';
+
+/** The key family for what was inside a thing, and that for the containers around it. */
+export type Family = 'guest' | 'stay';
 
 /**
- * Every container that a thing was in during `periods`, and perhaps others, except those that `isSkipped` names. Yields
- * undefined for entries of void events, and now and then for skipped ones, so that callers can count all work.
+ * Lists what follows the id in the keys of a thing's containments. It may leave out those outside the periods, and
+ * yield undefined for the work that this takes.
  */
+export type ContainmentKeys = (
+  reader: Reader,
+  family: Family,
+  uri: string,
+  periods: readonly Period[],
+) => Iterable<string | undefined>;
+
+export const allKeys = (reader: Reader, family: Family, uri: string): Iterable<string> =>
+  keysUnder(reader, `supply/${family}/${segment(uri)}/`);
+
+/** The containers that a thing was in. Yields undefined for entries of void events, so that callers can count all work. */
 export function* containmentsOf(
   reader: Reader,
   uri: string,
-  periods = ALWAYS,
-  isSkipped?: (container: string) => boolean,
+  keys: Iterable<string | undefined> = allKeys(reader, 'stay', uri),
 ): Generator<Containment | undefined, void> {
-  let skipped = 0;
-  for (const rest of yield* keysOf(reader, 'stay', uri, periods)) {
+  for (const rest of keys) {
+    if (rest === undefined) {
+      yield;
+      continue;
+    }
     const parts = rest.split('/');
-    const [containerSegment, record] = parts.splice(-2) as [string, Hash];
-    const container = uriOfSegment(containerSegment);
-    if (!isSkipped?.(container))
-      yield readContainment(reader, thingOfPath([segment(uri), ...parts].join('/')), container, record);
-    else if (skipped++ % SKIPPED_PER_STEP === 0) yield;
+    const [container, record] = parts.splice(-2) as [string, Hash];
+    yield readContainment(reader, thingOfPath([segment(uri), ...parts].join('/')), uriOfSegment(container), record);
   }
 }
 
-/**
- * Everything that was in a container, in the same form as {@link containmentsOf}. A crate that has circulated for years
- * has held thousands of things.
- */
+/** What was in a container, in the same form as {@link containmentsOf}. */
 export function* containmentsIn(
   reader: Reader,
   container: string,
-  periods: readonly Period[],
+  keys: Iterable<string | undefined>,
 ): Generator<Containment | undefined, void> {
-  for (const rest of yield* keysOf(reader, 'guest', container, periods)) {
+  for (const rest of keys) {
+    if (rest === undefined) {
+      yield;
+      continue;
+    }
     const [record, ...path] = rest.split('/') as [Hash, ...string[]];
     yield readContainment(reader, thingOfPath(path.join('/')), container, record);
   }
 }
 
 interface WalkOptions {
+  readonly keys: ContainmentKeys;
   /** Selects the containments to follow, by default all. */
   readonly counts?: (containment: Containment) => boolean;
-  /** Names containers that a walk `around` neither reads nor follows. */
-  readonly isSkipped?: (container: string) => boolean;
   /**
    * The periods for which earlier calls have visited each thing. They are not visited again, which matters when a
    * thousand bottles were on one pallet.
@@ -90,7 +101,7 @@ export function* walkContainments(
   reader: Reader,
   start: ReadonlyMap<string, readonly Period[]>,
   direction: 'inside' | 'around',
-  { counts = () => true, isSkipped, followed }: WalkOptions = {},
+  { keys, counts = () => true, followed }: WalkOptions,
 ): Generator<Containment | undefined, void> {
   let level = start;
   let visited = 0;
@@ -98,9 +109,11 @@ export function* walkContainments(
   for (let depth = 0; depth < DEPTH_MAX; depth++) {
     const nextLevel = new Map<string, Period[]>();
     for (const [uri, periods] of level) {
-      if (++visited % LOOKUPS_PER_STEP === 0) yield;
+      if (++visited % VISITS_PER_STEP === 0) yield;
       const all =
-        direction === 'inside' ? containmentsIn(reader, uri, periods) : containmentsOf(reader, uri, periods, isSkipped);
+        direction === 'inside'
+          ? containmentsIn(reader, uri, keys(reader, 'guest', uri, periods))
+          : containmentsOf(reader, uri, keys(reader, 'stay', uri, periods));
       for (const containment of all) {
         yield;
         if (containment === undefined || !counts(containment)) continue;

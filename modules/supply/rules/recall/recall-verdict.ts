@@ -1,4 +1,4 @@
-/** Answers `isRecalled` with the search of `supply_getRecalls`, so that rules and people are told the same. */
+/** Answers `isRecalled` (../../spec/recall.md). `supply_getRecalls` runs the same search, so that people are told the same. */
 
 import { entry } from '../../../../ledger/module/entry.ts';
 import { KEYS_LISTED } from '../../../../ledger/rules-version.ts';
@@ -6,13 +6,16 @@ import type { StateReader } from '../../../../ledger/state/overlay.ts';
 import { genesisRules } from '../../../../ledger/system/validators/rules.ts';
 import { compareText, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { bool } from '../../../../ledger/types/codec.ts';
+import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
+import { Unanswered } from '../answers.ts';
 import { hadAmounts, readList } from '../key-lists.ts';
-import { Unanswered } from './answers.ts';
+import type { Concern, ConfirmedOnly } from './causes.ts';
+import { allKeys } from './containments.ts';
+import { type Lookups, plainLookups } from './lookups.ts';
+import { isAllTime } from './periods.ts';
 import type { Reader, Row } from './reader.ts';
-import type { RecallCandidates } from './recall-candidates.ts';
-import { type Concern, type ConfirmedOnly, type FoundRecall, findings, UNDECIDED } from './recall-lookup.ts';
-import { isEveryItemRecalled } from './recalled-lot.ts';
+import { type FoundRecall, findRecalls, isEveryItemRecalled, isUndecided } from './search.ts';
 
 /** Charges work before it is done, and throws if that is too much. */
 export type Charge = (weight: number) => void;
@@ -23,9 +26,6 @@ const STEP_WEIGHT = 10;
 const READ_WEIGHT = 4;
 const LISTED_KEY_WEIGHT = 1;
 
-/** The shortcuts of a node need indexes that rules lack. */
-const NO_SHORTCUTS: RecallCandidates = { unconcerned: new Map(), isUnreached: () => false, itemsByLot: new Map() };
-
 /** `evm.indexSupply` writes it. */
 export const supplyIndexed = entry(bool, () => 'evm/supplyIndexed');
 
@@ -35,7 +35,7 @@ export const isSupplyIndexed = (state: StateReader): boolean =>
 
 /** What a search lists: the name of the list with these keys, and the part of them that it leaves out. */
 function listOf(prefix: string): readonly [name: string, start: string] {
-  const [, ofThing] = /^supply\/((?!history\/)\w+\/[^/]+)\//.exec(prefix) ?? [];
+  const [, ofThing] = /^supply\/(\w+\/[^/]+)\//.exec(prefix) ?? [];
   if (ofThing !== undefined) return [ofThing, `supply/${ofThing}/`];
   const [, kind] = /^supply\/recalled\/([^/]+)$/.exec(prefix) ?? [];
   if (kind !== undefined) return [`recalledOf/${kind}`, 'supply/recalled/'];
@@ -54,8 +54,6 @@ function readerOfLists(state: StateReader, weigh: Charge): Reader {
   }
 
   function keysUnder(prefix: string): readonly string[] {
-    // Timelines only let a search skip entries.
-    if (prefix.startsWith('timeline/')) return [];
     const [name, start] = listOf(prefix);
     if (!loaded.has(name)) {
       const rests = readList({ get }, name);
@@ -100,31 +98,42 @@ function readerOfLists(state: StateReader, weigh: Charge): Reader {
   };
 }
 
+function lookupsInLists(state: StateReader, weigh: Charge): Lookups {
+  return {
+    ...plainLookups(readerOfLists(state, weigh)),
+    containmentKeys(reader, family, uri, periods) {
+      // A limited period costs as much as one more listing.
+      if (!periods.some(isAllTime)) weigh(READ_WEIGHT);
+      return allKeys(reader, family, uri);
+    },
+  };
+}
+
 /** Counts only the recalls of `member`, unless that is null. Throws {@link Unanswered} if it cannot tell. */
-export function searchRecalls(reader: Reader, weigh: Charge, uri: string, member: string | null): boolean {
+export function searchRecalls(lookups: Lookups, weigh: Charge, uri: string, member: string | null): boolean {
   let steps = 0;
   function step(): void {
     if (++steps > STEPS_MAX) throw new Unanswered('TOO_MUCH_HISTORY');
     weigh(STEP_WEIGHT);
   }
-  const counts = ({ members }: FoundRecall): boolean => members.some(each => member === null || each === member);
+  const counts = ({ eventByMember }: FoundRecall): boolean => member === null || eventByMember.has(member as MemberId);
   function* concerns(confirmedOnly: ConfirmedOnly | null): Generator<Concern, void> {
-    for (const found of findings(reader, uri, NO_SHORTCUTS, confirmedOnly)) {
+    for (const found of findRecalls(lookups, uri, confirmedOnly)) {
       step();
       if (found !== undefined && counts(found)) yield found.concern;
     }
   }
   function isWholeLot(): boolean {
-    if (hadAmounts(reader, uri)) return false;
-    for (const check = isEveryItemRecalled(reader, uri, NO_SHORTCUTS, counts); ; step()) {
-      const { done, value } = check.next();
-      if (done) return value;
-    }
+    if (hadAmounts(lookups.reader, uri)) return false;
+    const check = isEveryItemRecalled(lookups, uri, counts);
+    let next = check.next();
+    for (; !next.done; next = check.next()) step();
+    return next.value;
   }
   const confirmedOnly = { hasSkipped: false };
   let isUncertain = false;
   for (const concern of concerns(confirmedOnly)) {
-    if (!UNDECIDED.includes(concern)) return true;
+    if (!isUndecided(concern)) return true;
     isUncertain = true;
   }
   if (isUncertain && isWholeLot()) return true;
@@ -137,5 +146,5 @@ export function searchRecalls(reader: Reader, weigh: Charge, uri: string, member
 /** Runs {@link searchRecalls} on the lists in the state. `readMember` is called after the first access, and may throw. */
 export function isRecalledIn(state: StateReader, weigh: Charge, uri: string, readMember: () => string | null): boolean {
   if (!isSupplyIndexed(state)) throw new Unanswered('SUPPLY_NOT_INDEXED');
-  return searchRecalls(readerOfLists(state, weigh), weigh, uri, readMember());
+  return searchRecalls(lookupsInLists(state, weigh), weigh, uri, readMember());
 }

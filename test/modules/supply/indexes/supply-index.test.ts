@@ -4,7 +4,7 @@ import type { Chain } from '../../../../ledger/chain.ts';
 import { treeFrom, update } from '../../../../ledger/state/tree.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { supplyIndex } from '../../../../modules/supply/indexes/supply-index.ts';
-import { uncountedPrefix } from '../../../../modules/supply/rules/recall/uncounted.ts';
+import { uncountedPrefix } from '../../../../modules/supply/rules/recall/reader.ts';
 import { openStateIndex } from '../../../../node/state/ordered/state-index.ts';
 import { memoryInUse } from '../../../support/garbage-collection.ts';
 import { entryLister } from '../../../unit/node/state/entry-lister.ts';

@@ -6,12 +6,12 @@ import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import { trace } from '../../../../modules/supply/queries/connected-trace.ts';
 import { eventOf, eventsOf } from '../../../../modules/supply/queries/events.ts';
+import type { Walk } from '../../../../modules/supply/queries/paged-walk.ts';
+import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { nearestRecalls, recallsOf } from '../../../../modules/supply/queries/recall-answers.ts';
 import { conflicts } from '../../../../modules/supply/rules/conflicts/conflict.ts';
 import { membersRecalling } from '../../../../modules/supply/rules/custody/recall-statements.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
-import type { Walk } from '../../../../modules/supply/rules/recall/trace.ts';
 import {
   commission,
   declared,

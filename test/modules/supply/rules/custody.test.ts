@@ -3,9 +3,9 @@ import type { Role } from '../../../../ledger/module/operation.ts';
 import { registerPrefix, unregisterPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import { itemOf } from '../../../../modules/supply/queries/item.ts';
+import { stockOf } from '../../../../modules/supply/queries/whereabouts.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { balances } from '../../../../modules/supply/rules/lots/balances.ts';
-import { stockOf } from '../../../../modules/supply/rules/recall/whereabouts.ts';
 import {
   accept,
   attach,

@@ -3,8 +3,8 @@ import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { eventOf, eventsOf, heightsOf } from '../../../../modules/supply/queries/events.ts';
+import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { type Id, parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
 import {
   commission,
   declared,

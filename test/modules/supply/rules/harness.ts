@@ -14,14 +14,14 @@ import type { Address } from '../../../../ledger/types/address.ts';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId, MemberId, TransactionId } from '../../../../ledger/types/ids.ts';
 import { splitDocument } from '../../../../modules/supply/client/epcis-document.ts';
+import { listedKeys } from '../../../../modules/supply/indexes/supply-index.ts';
+import { stockOf } from '../../../../modules/supply/queries/whereabouts.ts';
 import { admit, retract } from '../../../../modules/supply/rules/admit.ts';
 import { capture, captureOrFlag } from '../../../../modules/supply/rules/capture.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { type EpcisEvent, readEvent } from '../../../../modules/supply/rules/epcis/event.ts';
 import { describe, type VocabularyElement } from '../../../../modules/supply/rules/master-data/describe.ts';
 import type { Reader } from '../../../../modules/supply/rules/recall/reader.ts';
-import { listedKeys } from '../../../../modules/supply/rules/recall/uncounted.ts';
-import { stockOf } from '../../../../modules/supply/rules/recall/whereabouts.ts';
 import { recordSupply } from '../../../rules/supply-recorder.ts';
 
 export const GS1_CONTEXT = 'https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld';

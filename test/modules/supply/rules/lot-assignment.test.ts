@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { itemOf } from '../../../../modules/supply/queries/item.ts';
+import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
 import {
   attach,
   commission,

@@ -5,8 +5,8 @@ import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { itemOf } from '../../../../modules/supply/queries/item.ts';
+import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
-import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
 import {
   accept,
   attach,

@@ -6,6 +6,7 @@ import { fromHex } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { isRecorded } from '../../../../modules/supply/queries/item.ts';
+import { type RecallStep, recall } from '../../../../modules/supply/queries/recall.ts';
 import { recallsOf } from '../../../../modules/supply/queries/recall-answers.ts';
 import {
   addDecimals,
@@ -20,7 +21,6 @@ import { item } from '../../../../modules/supply/rules/items/item.ts';
 import { placePath } from '../../../../modules/supply/rules/items/place.ts';
 import { total } from '../../../../modules/supply/rules/lots/arrivals.ts';
 import { balance } from '../../../../modules/supply/rules/lots/balances.ts';
-import { type RecallStep, recall } from '../../../../modules/supply/rules/recall/recall.ts';
 import { segment, thingOfPath, thingPath, uriOfSegment } from '../../../../modules/supply/rules/state-keys.ts';
 import { LONG } from '../../../support/long.ts';
 import { declared } from './event-builders.ts';

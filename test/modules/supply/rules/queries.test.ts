@@ -6,12 +6,13 @@ import { trace } from '../../../../modules/supply/queries/connected-trace.ts';
 import { eventsOf, heightsOf, resolveEvent } from '../../../../modules/supply/queries/events.ts';
 import { contentsPage, type InboundLine, inbound, inventory } from '../../../../modules/supply/queries/inventory.ts';
 import { isRecorded, itemOf } from '../../../../modules/supply/queries/item.ts';
+import type { Page } from '../../../../modules/supply/queries/keys.ts';
 import { lotsWith } from '../../../../modules/supply/queries/lots.ts';
+import type { Walk } from '../../../../modules/supply/queries/paged-walk.ts';
+import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import { containments, containmentsByContainer } from '../../../../modules/supply/rules/items/containers.ts';
-import type { Page, Reader } from '../../../../modules/supply/rules/recall/reader.ts';
-import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
-import type { Walk } from '../../../../modules/supply/rules/recall/trace.ts';
+import type { Reader } from '../../../../modules/supply/rules/recall/reader.ts';
 import {
   attach,
   commission,

@@ -1,13 +1,14 @@
 /** The search from the recalls must change how much a look-up reads, and never what it finds. */
+
 import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { listedKeys } from '../../../../modules/supply/indexes/supply-index.ts';
 import { nearestRecalls, recallsOf } from '../../../../modules/supply/queries/recall-answers.ts';
+import { findRecallCandidates } from '../../../../modules/supply/queries/recall-candidates.ts';
+import { itemsOf } from '../../../../modules/supply/rules/recall/links.ts';
 import type { Reader } from '../../../../modules/supply/rules/recall/reader.ts';
-import { findRecallCandidates } from '../../../../modules/supply/rules/recall/recall-candidates.ts';
-import { lotEdges } from '../../../../modules/supply/rules/recall/trace.ts';
-import { listedKeys } from '../../../../modules/supply/rules/recall/uncounted.ts';
 import { orderedKeys } from '../../../../node/state/ordered/ordered-keys.ts';
 import { LONG } from '../../../support/long.ts';
 import { keyPagesInMemory } from '../../../unit/node/state/memory-swap.ts';
@@ -96,7 +97,7 @@ it('finds the same recalls from the recalls as from each item and all contents',
       const reader = readerOf(ledger);
       for (const id of ids) {
         const allItems = {
-          [id.uri]: [...lotEdges(reader, id.uri, 'downstream', 'verified')].flatMap(each => each?.id ?? []),
+          [id.uri]: [...itemsOf(reader, id.uri, false)].flatMap(each => each?.id ?? []),
         };
         const [expected, found] = [given(allItems), fullSearch(reader, uris)].map(search => {
           const { items } = runToCompletion(recallsOf(reader, id, search).page(null, 50))!;

@@ -1,9 +1,9 @@
 /** For tests that compare look-ups of recalls with and without their shortcuts. */
 import { expect } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
+import { findRecallCandidates } from '../../../../modules/supply/queries/recall-candidates.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';
 import type { Reader } from '../../../../modules/supply/rules/recall/reader.ts';
-import { findRecallCandidates } from '../../../../modules/supply/rules/recall/recall-candidates.ts';
 import { captureAll, createSupplyLedger, event, type Ledger } from './harness.ts';
 import { amount, PREFIXES } from './ids.ts';
 

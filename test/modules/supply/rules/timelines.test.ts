@@ -1,4 +1,5 @@
 /** Timelines must change how much a query reads, and never what it finds. */
+
 import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 import type { Chain } from '../../../../ledger/chain.ts';
@@ -6,13 +7,13 @@ import { type Bytes, EMPTY } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { supplyIndex } from '../../../../modules/supply/indexes/supply-index.ts';
 import { eventsOf } from '../../../../modules/supply/queries/events.ts';
+import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { nearestRecalls, recallsOf } from '../../../../modules/supply/queries/recall-answers.ts';
+import { followRecalls } from '../../../../modules/supply/queries/recall-reach.ts';
+import { hasTimelines, keysByTime, keysDuring } from '../../../../modules/supply/queries/timelines.ts';
 import { walkContainments } from '../../../../modules/supply/rules/recall/containments.ts';
 import type { Period } from '../../../../modules/supply/rules/recall/periods.ts';
 import type { Reader } from '../../../../modules/supply/rules/recall/reader.ts';
-import { recall } from '../../../../modules/supply/rules/recall/recall.ts';
-import { followRecalls } from '../../../../modules/supply/rules/recall/recall-reach.ts';
-import { hasTimelines, keysDuring } from '../../../../modules/supply/rules/recall/timelines.ts';
 import { sortableTime } from '../../../../modules/supply/rules/record.ts';
 import { segment } from '../../../../modules/supply/rules/state-keys.ts';
 import { orderedKeys } from '../../../../node/state/ordered/ordered-keys.ts';
@@ -61,7 +62,9 @@ const withoutTimelines = (reader: Reader): Reader => ({
 
 const hours = (from: number, until: number): Period => [Date.parse(at(from)), Date.parse(at(until))];
 const containments = (reader: Reader, id: string, direction: 'inside' | 'around', ...periods: Period[]) =>
-  [...walkContainments(reader, new Map([[uriOf(id), periods]]), direction)].filter(each => each !== undefined);
+  [...walkContainments(reader, new Map([[uriOf(id), periods]]), direction, { keys: keysByTime })].filter(
+    each => each !== undefined,
+  );
 const fill = (hour: number, crate: string, lot: string) =>
   pack(hour, crate, [], { childQuantityList: [amount(lot, 1)] });
 

@@ -1,11 +1,11 @@
 /** What rules can find out about goods by reading a few keys. Each function returns its answer, or throws {@link Unanswered}. */
-import type { StateReader } from '../../../../ledger/state/overlay.ts';
-import type { MemberId } from '../../../../ledger/types/ids.ts';
-import { custodyOf, DELIVERIES_MAX } from '../custody/deliveries.ts';
-import { type Id, parseId } from '../epcis/epc-id.ts';
-import { items, outermostPlace, placeOf } from '../items/item.ts';
-import type { Place } from '../items/place.ts';
-import { amountAt } from '../lots/balances.ts';
+import type { StateReader } from '../../../ledger/state/overlay.ts';
+import type { MemberId } from '../../../ledger/types/ids.ts';
+import { custodyOf, DELIVERIES_MAX } from './custody/deliveries.ts';
+import { type Id, parseId } from './epcis/epc-id.ts';
+import { items, outermostPlace, placeOf } from './items/item.ts';
+import type { Place } from './items/place.ts';
+import { amountAt } from './lots/balances.ts';
 
 /** Amounts have as many as ether. */
 const DECIMALS = 18n;

@@ -1,8 +1,9 @@
 /** The lots and items of a product, or of another class. */
-import { compareText } from '../../../../ledger/types/bytes.ts';
-import { classUriOf } from '../epcis/epc-id.ts';
-import { segment } from '../state-keys.ts';
-import { afterAllOf, idAfter, type Reader } from './reader.ts';
+import { compareText } from '../../../ledger/types/bytes.ts';
+import { classUriOf } from '../rules/epcis/epc-id.ts';
+import type { Reader } from '../rules/recall/reader.ts';
+import { segment } from '../rules/state-keys.ts';
+import { afterAllOf, idAfter } from './keys.ts';
 
 /** No event needs to name a lot of which there are items. */
 const FAMILIES = ['history', 'lot'];

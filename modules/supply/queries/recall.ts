@@ -1,35 +1,21 @@
 /** What to recall because of a bad item or lot, and who has it now. */
 
-import type { Hash, MemberId, Millis } from '../../../../ledger/types/ids.ts';
-import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
-import { isUnconfirmed } from '../conflicts/conflict.ts';
-import { classUriOf, type Id } from '../epcis/epc-id.ts';
-import { itemLot, items, lots } from '../items/item.ts';
-import { eventRecords } from '../record.ts';
-import { segment } from '../state-keys.ts';
-import { type Containment, containmentsIn, containmentsOf, walkContainments } from './containments.ts';
-import { ALL_TIME, addPeriod, covers, isAllTime, type Period, periodsWithin } from './periods.ts';
-import { keysUnder, type Reader } from './reader.ts';
-import { thingsRecalledBy } from './recallers.ts';
-import { hasTimelines, PERIODS_READ_MAX } from './timelines.ts';
-import {
-  type Findings,
-  inputsUntil,
-  outputsSince,
-  ownerOf,
-  pagedWalk,
-  REACH,
-  type Reach,
-  reachIn,
-  SHOWN,
-  THINGS_MAX,
-  TRUNCATED,
-  type TraceStep,
-  thingsOf,
-  transformationsOf,
-  type Walk,
-  walk,
-} from './trace.ts';
+import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { isUnconfirmed } from '../rules/conflicts/conflict.ts';
+import { classUriOf, type Id } from '../rules/epcis/epc-id.ts';
+import { itemLot, items } from '../rules/items/item.ts';
+import { type Containment, containmentsIn, containmentsOf, walkContainments } from '../rules/recall/containments.ts';
+import { inputsUntil, outputsSince, thingsOf, transformationsOf } from '../rules/recall/links.ts';
+import { ALL_TIME, addPeriod, covers, isAllTime, type Period, periodsWithin } from '../rules/recall/periods.ts';
+import type { Reader } from '../rules/recall/reader.ts';
+import { eventRecords } from '../rules/record.ts';
+import { segment } from '../rules/state-keys.ts';
+import { introducedAt } from './index-lookups.ts';
+import { type Findings, pagedWalk, TRUNCATED, type Walk } from './paged-walk.ts';
+import { thingsRecalledBy } from './recall-ends.ts';
+import { hasTimelines, keysByTime, PERIODS_READ_MAX } from './timelines.ts';
+import { ownerOf, REACH, type Reach, reachIn, SHOWN, THINGS_MAX, type TraceStep, walk } from './trace.ts';
 import { type LotStock, stockOf, type Whereabouts, whereabouts } from './whereabouts.ts';
 
 /**
@@ -102,7 +88,11 @@ function createContentsReader(reader: Reader, isShown: (uri: string) => boolean)
       const overlaps = contents !== undefined && periodsWithin([contents.period], period).length > 0;
       const isPartial = !isAllTime(period) && !overlaps && reads <= PERIODS_READ_MAX && hasTimelines(reader, container);
       contents = { period: isPartial ? period : ALL_TIME, reads, others: [] };
-      for (const other of containmentsIn(reader, container, [contents.period])) {
+      for (const other of containmentsIn(
+        reader,
+        container,
+        keysByTime(reader, 'guest', container, [contents.period]),
+      )) {
         if (other !== undefined) contents.others.push(other);
         yield;
       }
@@ -152,9 +142,9 @@ function* companions(
           yield found(other.thing, 'packedWith', uri, other.record, containment.record);
     }
   }
-  for (const containment of walkContainments(reader, containers, 'around'))
+  for (const containment of walkContainments(reader, containers, 'around', { keys: keysByTime }))
     yield containment && found(containment.container, 'contained', containment.thing, containment.record);
-  for (const outer of walkContainments(reader, claimedContainers, 'around'))
+  for (const outer of walkContainments(reader, claimedContainers, 'around', { keys: keysByTime }))
     yield outer && { ...found(outer.container, 'contained', outer.thing, outer.record), unconfirmed: true };
 }
 
@@ -215,33 +205,6 @@ function* perhapsMade(
     if (made.size > 0) yield { id: kind, reason: 'perhapsStandsFor', ...link, isIncomplete };
     for (const products of listed) yield* products.values();
   }
-}
-
-/**
- * When a thing came into existence: the time of the first event that commissioned, made or admitted it. Any member can
- * state to have seen it at any time, so observations count only if there is no such event.
- *
- * Anybody can also state the commissioning of a thing from outside the network, and so hide what was made from it
- * before. For such a thing all events count.
- */
-export function* introducedAt(reader: Reader, uri: string): Coroutine<Millis> {
-  const isExternal = ((items.get(reader, uri) ?? lots.get(reader, uri))?.origin ?? 'external') === 'external';
-  const makings = new Set<Hash>();
-  for (const [, record] of transformationsOf(reader, 'making', uri)) {
-    yield;
-    makings.add(record);
-  }
-  let firstSeen = Number.MAX_SAFE_INTEGER;
-  for (const name of keysUnder(reader, `supply/history/${segment(uri)}/`)) {
-    yield;
-    const record = name.split('/')[1] as Hash;
-    const { type, action, eventTime, void: declaration } = eventRecords.get(reader, record)!;
-    if (declaration !== null) continue;
-    const isNew = type === 'OpeningStock' || (type === 'ObjectEvent' && action === 'ADD') || makings.has(record);
-    if ((isNew && !isUnconfirmed(reader, record)) || isExternal) return eventTime;
-    firstSeen = Math.min(firstSeen, eventTime);
-  }
-  return firstSeen;
 }
 
 /**

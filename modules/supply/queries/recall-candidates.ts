@@ -4,19 +4,22 @@
  * too much, but never too little. Callers check the rest themselves.
  */
 
-import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
-import { classUriOf, isClass } from '../epcis/epc-id.ts';
-import { DEPTH_MAX } from '../items/contents.ts';
-import { items } from '../items/item.ts';
-import { insideOf, placePath } from '../items/place.ts';
-import { segment } from '../state-keys.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { classUriOf, isClass } from '../rules/epcis/epc-id.ts';
+import { DEPTH_MAX } from '../rules/items/contents.ts';
+import { items } from '../rules/items/item.ts';
+import { insideOf, placePath } from '../rules/items/place.ts';
+import { isItemOf } from '../rules/recall/links.ts';
+import type { Lookups } from '../rules/recall/lookups.ts';
+import { ALL_TIME, covers, isAllTime, type Period } from '../rules/recall/periods.ts';
+import { firstIdOf, isListed, keysUnder, type Reader, uncountedPrefix } from '../rules/recall/reader.ts';
+import { segment, uriOfSegment } from '../rules/state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
-import { ALL_TIME, covers, isAllTime, type Period } from './periods.ts';
-import { firstIdOf, idAfter, idsOf, isListed, keysUnder, LOOKUPS_PER_STEP, type Reader } from './reader.ts';
+import { indexLookups } from './index-lookups.ts';
+import { idAfter, idsOf, LOOKUPS_PER_STEP, SKIPPED_PER_STEP } from './keys.ts';
 import {
   findRecallReach,
   followRecalls,
-  isItemOf,
   isLot,
   itemsAmong,
   itemsOfLots,
@@ -24,7 +27,6 @@ import {
   type RecallReach,
 } from './recall-reach.ts';
 import { thingsOfClass } from './things-of-class.ts';
-import { uncountedPrefix } from './uncounted.ts';
 
 export interface RecallCandidates {
   /**
@@ -47,6 +49,41 @@ export interface RecallCandidates {
 export function isRuledOut(unconcerned: RecallCandidates['unconcerned'], id: string, period = ALL_TIME): boolean {
   const known = unconcerned.get(id);
   return known !== undefined && covers(known, period);
+}
+
+/** Items of a lot that are checked before uncertain recalls are reported. The others may be more than can be read. */
+const ITEMS_FIRST = 2_000;
+
+/** Leaves out entries, and yields undefined now and then instead, so that callers can count that work. */
+function* without<T>(entries: Iterable<T | undefined>, isSkipped: (entry: T) => boolean): Generator<T | undefined> {
+  let skipped = 0;
+  for (const entry of entries)
+    if (entry === undefined || !isSkipped(entry)) yield entry;
+    else if (++skipped % SKIPPED_PER_STEP === 0) yield;
+}
+
+/** The look-ups of a search that reads only the candidates. */
+export function lookupsWith(reader: Reader, { unconcerned, isUnreached, itemsByLot }: RecallCandidates): Lookups {
+  const all = indexLookups(reader);
+  return {
+    ...all,
+    containmentKeys(_, family, uri, periods) {
+      const keys = all.containmentKeys(reader, family, uri, periods);
+      // These keys end with the container and the event.
+      return family === 'stay' ? without(keys, rest => isUnreached(uriOfSegment(rest.split('/').at(-2)!))) : keys;
+    },
+    upstream: {
+      ...all.upstream,
+      near: uri => without(all.upstream.near(uri), ([transformation]) => isUnreached(transformation)),
+      far: transformation => without(all.upstream.far(transformation), ([input]) => isUnreached(input)),
+    },
+    isRuledOut: (id, period) => isRuledOut(unconcerned, id, period),
+    itemsOfLot(lot) {
+      const found = itemsByLot.get(lot);
+      return found === undefined ? all.itemsOfLot(lot) : [found.slice(0, ITEMS_FIRST), found.slice(ITEMS_FIRST)];
+    },
+    thingsOfClass: kind => itemsByLot.get(kind) ?? all.thingsOfClass(kind),
+  };
 }
 
 /** Steps for one answer. Each reads a few keys, which nodes keep in memory, and one value at most. */

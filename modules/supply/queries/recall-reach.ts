@@ -3,14 +3,16 @@
  * so it also follows ended recalls and void events, and ignores when things were in a container, unless that
  * circulates.
  */
-import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
-import { classUriOf } from '../epcis/epc-id.ts';
-import { segment } from '../state-keys.ts';
+
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { classUriOf } from '../rules/epcis/epc-id.ts';
+import { isItemOf, transformationsOf } from '../rules/recall/links.ts';
+import { ALL_TIME, isAllTime, type Period } from '../rules/recall/periods.ts';
+import { isListed, type Reader } from '../rules/recall/reader.ts';
+import { segment } from '../rules/state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
-import { ALL_TIME, isAllTime, type Period } from './periods.ts';
-import { idAfter, idsOf, isListed, type Reader } from './reader.ts';
+import { idAfter, idsOf } from './keys.ts';
 import { PERIODS_READ_MAX } from './timelines.ts';
-import { transformationsOf } from './trace.ts';
 
 /** What recalls lead to within one class. */
 export interface ReachedIds {
@@ -30,12 +32,6 @@ export type RecallReach = (kind: string) => Coroutine<ReachedIds | null>;
 const FAMILIES = ['use', 'guest'] as const;
 
 export const isLot = (id: string): boolean => /^\d+~[^~]+~10~/.test(segment(id));
-
-export function isItemOf(reader: Reader, lot: string, id: string): boolean {
-  const key = `supply/lot/${segment(lot)}/${segment(id)}`;
-  const [first] = reader.list(key, null, 1);
-  return first !== undefined && (first.key === key || reader.list(`${key}/`, null, 1).length > 0);
-}
 
 /** The items of lots, some of them more than once. */
 export function* itemsOfLots(reader: Reader, lots: Iterable<string>): Generator<string, void> {

@@ -2,12 +2,13 @@
  * Reads the ids of an index class by class. The keys of a class are next to each other, so one look-up steps over all
  * bottles of a case, or of a day's production.
  */
-import type { Hash } from '../../../../ledger/types/ids.ts';
-import { classUriOf } from '../epcis/epc-id.ts';
-import { containments } from '../items/containers.ts';
-import { segment } from '../state-keys.ts';
-import { ALL_TIME, type Period } from './periods.ts';
-import { firstIdOf, keysUnder, LAST, type Reader, SKIPPED_PER_STEP, segmentAfter, segmentsUnder } from './reader.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
+import { classUriOf } from '../rules/epcis/epc-id.ts';
+import { containments } from '../rules/items/containers.ts';
+import { ALL_TIME, type Period } from '../rules/recall/periods.ts';
+import { firstIdOf, keysUnder, type Reader } from '../rules/recall/reader.ts';
+import { segment } from '../rules/state-keys.ts';
+import { LAST, SKIPPED_PER_STEP, segmentAfter, segmentsUnder } from './keys.ts';
 import { circulates, packingsDuring, widestPeriod } from './timelines.ts';
 
 /** Ids of one class. An id that belongs to no class, such as an SSCC, is its own. */

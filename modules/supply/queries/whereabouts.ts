@@ -1,14 +1,14 @@
-import { assert } from '../../../../ledger/types/assert.ts';
-import { decodeTrusted } from '../../../../ledger/types/codec.ts';
-import type { MemberId } from '../../../../ledger/types/ids.ts';
-import { formatDecimal, isZero } from '../epcis/decimal.ts';
-import { items, outermostPlace } from '../items/item.ts';
-import { custodianOf, type Place, placePath } from '../items/place.ts';
-import { total } from '../lots/arrivals.ts';
-import { balance } from '../lots/balances.ts';
-import { segment, thingOfPath, uriOfSegment } from '../state-keys.ts';
-import { type Reader, segmentsUnder } from './reader.ts';
-import { uncountedUnder } from './uncounted.ts';
+import { assert } from '../../../ledger/types/assert.ts';
+import { decodeTrusted } from '../../../ledger/types/codec.ts';
+import type { MemberId } from '../../../ledger/types/ids.ts';
+import { formatDecimal, isZero } from '../rules/epcis/decimal.ts';
+import { items, outermostPlace } from '../rules/items/item.ts';
+import { custodianOf, type Place, placePath } from '../rules/items/place.ts';
+import { total } from '../rules/lots/arrivals.ts';
+import { balance } from '../rules/lots/balances.ts';
+import { type Reader, uncountedUnder } from '../rules/recall/reader.ts';
+import { segment, thingOfPath, uriOfSegment } from '../rules/state-keys.ts';
+import { segmentsUnder } from './keys.ts';
 
 /** Where something is, for display. In a container, `status` is that of the outermost one, which decides custody. */
 export interface Whereabouts {
