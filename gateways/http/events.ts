@@ -36,6 +36,7 @@ const POSITION_INTERVAL_MS = 5_000;
 const BLOCK_WAIT_MS = 2_000;
 /** The events of a whole block could exceed the length of a string. */
 const EVENTS_PER_WRITE = 256;
+const STREAM_HEADERS = { 'content-type': EVENT_STREAM, 'x-accel-buffering': 'no' };
 
 const cloudEvent = named(
   'CloudEvent',
@@ -171,7 +172,7 @@ function eventRoute({ ledger, rules }: Gateway): Route {
         );
       const closed = signal();
       open.add(closed);
-      return { events: messages(ledger, start, filter, closed) };
+      return { headers: STREAM_HEADERS, stream: messages(ledger, start, filter, closed) };
     },
   });
 }

@@ -14,6 +14,7 @@ import type { PassphraseOptions } from '../../cli/wallet/passphrase.ts';
 import { openSignatory } from '../../cli/wallet/store.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
 import { needsToken, unencryptedFault } from '../../server/auth/exposure.ts';
+import { Admission } from '../../server/routes/admission.ts';
 import type { ModuleHttp } from './module-http.ts';
 import { gatewayRoutes } from './routes.ts';
 import { createMetrics } from './server/metrics.ts';
@@ -69,7 +70,11 @@ export async function runGateway(options: RunOptions, context: Context, parts: r
     stopped: stopping.signal,
     onFault,
   });
-  const server = await startServer(routes, { access, port: options.port, limits: settings.rpc, metrics, onFault });
+  const server = await startServer(routes, options.port, {
+    admission: new Admission(access, settings.rpc),
+    metrics,
+    onFault,
+  });
   const terminated = terminationSignal();
   output.answerLine(
     { url: server.url, account: wallet.address },

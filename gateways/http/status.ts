@@ -79,6 +79,6 @@ export const statusRoutes = ({ ledger, metrics, outcomes, account }: StatusPorts
     summary: 'Returns metrics for Prometheus.',
     needs: 'read',
     answers: { 200: { description: 'The metrics.', type: 'text/plain', schema: v.string() } },
-    answer: async () => ({ text: await metrics.text(outcomes.pendingCount), type: metrics.contentType }),
+    answer: () => metrics.answer(outcomes.pendingCount),
   }),
 ];

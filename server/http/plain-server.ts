@@ -1,12 +1,11 @@
-/** The defences of the API for HTTP servers without its framework: the metrics, and the gateway of the command line. */
+/** The defences of the API for the other HTTP servers: that of the metrics, and those of the gateways. */
 
 import { createServer, type RequestListener, type Server, type ServerOptions } from 'node:http';
 import type { Tls } from '../auth/tls.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
 
-export { createScheduler, type Scheduler } from '../scheduling/scheduler.ts';
-export { checkOrigin, hostName } from './origin-check.ts';
+export { checkOrigin } from './origin-check.ts';
 export { discardBody } from './request-body.ts';
 export { isPipelined } from './response.ts';
 

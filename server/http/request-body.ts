@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import { finished } from 'node:stream';
 import { errorCodes } from 'fastify';
 
 const NO_BODY = Buffer.alloc(0);
@@ -52,6 +53,21 @@ export function readBody(
   if (announced > bytesMax) fail(new errorCodes.FST_ERR_CTP_BODY_TOO_LARGE());
   else request.on('data', receive).on('end', finish);
 }
+
+/** Like {@link readBody}. Returns null if the body is too long, and rejects if the connection closes first. */
+export const receiveBody = (
+  request: IncomingMessage,
+  bytesMax: number,
+  reserve?: (bytes: number) => void,
+): Promise<Buffer | null> =>
+  new Promise((resolve, reject) => {
+    finished(request, error => error && reject(error));
+    function done(error: Error | null, body?: Buffer): void {
+      if (error === null || error instanceof errorCodes.FST_ERR_CTP_BODY_TOO_LARGE) resolve(body ?? null);
+      else reject(error);
+    }
+    readBody(request, bytesMax, done, reserve);
+  });
 
 /** Call it as soon as a body will not be read. Node would keep up to 65,536 chunks until the response is sent. */
 export function discardBody(request: IncomingMessage): void {

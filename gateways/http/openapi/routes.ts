@@ -6,9 +6,10 @@ import { hash } from 'node:crypto';
 import type { ModuleDeclarations } from '../../../client/api.ts';
 import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import type { Scope } from '../../../server/auth/scopes.ts';
+import type { Answer } from '../../../server/routes/protocol.ts';
 import type { Ledger } from '../ledger.ts';
 import type { ModuleHttp } from '../module-http.ts';
-import type { Answer, Route } from '../server/route.ts';
+import type { Route } from '../server/route.ts';
 import { openApiDocument } from './document.ts';
 import { pageOf, STYLE } from './page.ts';
 
@@ -21,6 +22,7 @@ interface Description {
 const KEPT_MAX = 8;
 
 const POLICY = `default-src 'none'; frame-ancestors 'none'; style-src 'sha256-${hash('sha256', STYLE, 'base64')}'`;
+const PAGE_HEADERS = { 'content-type': 'text/html; charset=utf-8', 'content-security-policy': POLICY };
 
 function describe(
   routes: readonly Route[],
@@ -30,8 +32,8 @@ function describe(
   const typed = routes.flatMap(route => route.typedBy?.(declared) ?? route);
   const document = openApiDocument(typed, Object.assign({}, ...parts.map(({ tags }) => tags)));
   return {
-    document: { type: 'application/json', text: JSON.stringify(document) },
-    page: { type: 'text/html; charset=utf-8', text: pageOf(document), headers: { 'content-security-policy': POLICY } },
+    document: { headers: { 'content-type': 'application/json' }, text: JSON.stringify(document) },
+    page: { headers: PAGE_HEADERS, text: pageOf(document) },
   };
 }
 

@@ -1,11 +1,11 @@
 /** The metrics of the gateway, for Prometheus. Their names never change. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
+import type { Answer } from '../../../server/routes/protocol.ts';
 
 export interface Metrics {
-  readonly contentType: string;
   /** `route` is the id of a route, or `none`. */
   answered(route: string, status: number, durationMs: number): void;
-  text(pendingWrites: number): Promise<string>;
+  answer(pendingWrites: number): Promise<Answer>;
 }
 
 export function createMetrics(): Metrics {
@@ -30,14 +30,13 @@ export function createMetrics(): Metrics {
     registers,
   });
   return {
-    contentType: registry.contentType,
     answered(route, status, durationMs) {
       requests.inc({ route, status });
       seconds.observe({ route }, durationMs / 1_000);
     },
-    text(pendingWrites) {
+    async answer(pendingWrites) {
       pending.set(pendingWrites);
-      return registry.metrics();
+      return { headers: { 'content-type': registry.contentType }, text: await registry.metrics() };
     },
   };
 }

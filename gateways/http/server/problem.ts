@@ -120,6 +120,7 @@ export function problemHeaders(problem: Problem): Record<string, string> {
   const challenge = problem.details.receipt === undefined && problem.status !== 422 ? challengeOf(problem) : null;
   const { retryAfterMs = problem.status === 503 ? 1_000 : null } = problem.data;
   return {
+    'content-type': 'application/problem+json',
     ...(challenge !== null && { 'www-authenticate': challenge }),
     ...(typeof retryAfterMs === 'number' && { 'retry-after': String(Math.ceil(retryAfterMs / 1_000)) }),
   };

@@ -3,6 +3,7 @@
 import type * as v from 'valibot';
 import type { ModuleDeclarations } from '../../../client/api.ts';
 import type { Scope } from '../../../server/auth/scopes.ts';
+import type { Answer } from '../../../server/routes/protocol.ts';
 
 export interface Call<P = Record<string, unknown>, B = unknown> {
   /** Of the path and the query. They are checked, but have no defaults. */
@@ -15,13 +16,6 @@ export interface Call<P = Record<string, unknown>, B = unknown> {
   /** Is aborted when the connection closes. */
   signal(): AbortSignal;
 }
-
-export type Answer = { readonly status?: number; readonly headers?: Readonly<Record<string, string>> } & (
-  | { readonly json: unknown }
-  | { readonly text: string; readonly type: string }
-  /** Server-sent events, in whole messages. */
-  | { readonly events: AsyncIterable<string> }
-);
 
 interface Described {
   readonly description: string;

@@ -5,6 +5,7 @@ import { readingLocally } from '../../../client/rpc/rpc.ts';
 import { withTimeout } from '../../../client/rpc/timer.ts';
 import { fetchRefusalText } from '../../../client/transactions/refusals.ts';
 import { equalBytes } from '../../../ledger/types/bytes.ts';
+import type { Answer } from '../../../server/routes/protocol.ts';
 import {
   finalReceiptObject,
   named,
@@ -18,7 +19,7 @@ import type { Ledger } from '../ledger.ts';
 import type { Gateway, ModuleHttp } from '../module-http.ts';
 import { idempotencyKeyText } from '../server/input.ts';
 import { Problem } from '../server/problem.ts';
-import { type Answer, type Route, route } from '../server/route.ts';
+import { type Route, route } from '../server/route.ts';
 import type { Outcome, Outcomes } from './outcomes.ts';
 import { requestBody, requestReader, typedRequestBody } from './request.ts';
 

@@ -1,7 +1,5 @@
 /** Runs an agent for PostgreSQL until it is told to stop. */
 
-import { createServer } from 'node:http';
-import { buffer } from 'node:stream/consumers';
 import {
   type Context,
   faultLine,
@@ -14,17 +12,11 @@ import {
   printable,
   terminationSignal,
 } from '../../../cli/module.ts';
-import {
-  createPool,
-  createWarningLimit,
-  type Listener,
-  listen as openPort,
-  type Pool,
-  pinWallet,
-} from '../../../cli/module-server.ts';
-import type { Bytes } from '../../../ledger/types/bytes.ts';
+import { createPool, createWarningLimit, listen, type Pool, pinWallet } from '../../../cli/module-server.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
-import { startAgent } from '../client/agent.ts';
+import { receiveBody } from '../../../server/http/request-body.ts';
+import { type Protocol, serveConnections } from '../../../server/routes/protocol.ts';
+import { type Agent, startAgent } from '../client/agent.ts';
 import { MESSAGE_BYTES_MAX } from '../client/message.ts';
 import { faultOf } from '../client/party.ts';
 import type { Peers } from '../client/peers.ts';
@@ -65,14 +57,14 @@ export async function runAgent(context: Context, settings: AgentSettings, peers:
   });
   const { rpc } = await pinWallet(context, settings);
   const onFault = warningsTo(output);
-  const pool = poolAt(database, onFault);
+  await using running = new AsyncDisposableStack();
+  const pool = running.adopt(poolAt(database, onFault), opened => opened.end());
   const participant = postgresParticipant(pool);
   try {
     // Wrong settings end the command. Once it has worked, the agent waits out whatever is down.
     await participant.recover(wallet.address);
     await participant.journal.listOpen(wallet.address, 'undecided', 1);
   } catch (error) {
-    await pool.end();
     throw new FaultError(faultOf(error));
   }
   const agent = startAgent(
@@ -84,29 +76,24 @@ export async function runAgent(context: Context, settings: AgentSettings, peers:
         output.answerLine({ id, name, outcome }, () => `${outcome} ${id} ${printable(name)}`),
     },
   );
-  function receive(bytes: Uint8Array): Fault | null {
-    const fault = agent.receive(bytes);
-    if (fault !== null) onFault(fault);
-    return fault;
+  running.defer(() => agent.stop());
+  if (port !== undefined) {
+    const listener = await listen({ ...settings, port }, onFault);
+    running.defer(() => listener.close());
+    listener.serve(serveConnections(peerProtocol(agent, settings.hostNames ?? [], onFault), TIMEOUTS));
   }
-  let server: { close(): void } | undefined;
-  try {
-    if (port !== undefined) server = await listen({ ...settings, port }, receive, onFault);
-    const stopped = terminationSignal();
-    const protocols = port === undefined ? ['2pc'] : ['2pc', '3pc'];
-    output.answerLine(
-      { account: wallet.address, protocols },
-      () => `the agent of ${settings.wallet} runs for ${protocols.join(' and ')}, until Ctrl-C`,
-    );
-    await stopped;
-  } finally {
-    server?.close();
-    await agent.stop();
-    await pool.end();
-  }
+  const stopped = terminationSignal();
+  const protocols = port === undefined ? ['2pc'] : ['2pc', '3pc'];
+  output.answerLine(
+    { account: wallet.address, protocols },
+    () => `the agent of ${settings.wallet} runs for ${protocols.join(' and ')}, until Ctrl-C`,
+  );
+  await stopped;
 }
 
 const REQUEST_MS = 5_000;
+const TIMEOUTS = { requestTimeout: REQUEST_MS, headersTimeout: REQUEST_MS, connectionsCheckingInterval: REQUEST_MS };
+const CLOSE = { connection: 'close' };
 
 const OTHER_HOST: Fault = {
   code: 'HOST_REFUSED',
@@ -114,28 +101,20 @@ const OTHER_HOST: Fault = {
   hint: 'give the name that its peers use with --host-names',
 };
 
-/** Opens the port on which an agent takes the messages of its peers. */
-async function listen(
-  options: ListenOptions,
-  receive: (bytes: Bytes) => Fault | null,
-  onFault: (fault: Fault) => void,
-): Promise<Pick<Listener, 'close'>> {
-  const limits = { requestTimeout: REQUEST_MS, headersTimeout: REQUEST_MS, connectionsCheckingInterval: REQUEST_MS };
-  const server = createServer(limits, async (request, response) => {
-    if (!isForThisHost(request, options.hostNames ?? [])) {
+/** How an agent takes the messages of its peers. */
+const peerProtocol = (agent: Agent, hostNames: readonly string[], onFault: (fault: Fault) => void): Protocol => ({
+  async answer({ request }) {
+    if (!isForThisHost(request, hostNames)) {
       onFault(OTHER_HOST);
-      return void response.writeHead(403, { connection: 'close' }).end();
+      return { status: 403, headers: CLOSE };
     }
-    if (request.method !== 'POST' || !(Number(request.headers['content-length']) <= MESSAGE_BYTES_MAX))
-      return void response.writeHead(request.method === 'POST' ? 413 : 405, { connection: 'close' }).end();
-    const body = await buffer(request).catch(() => null);
-    if (body === null) return;
-    const fault = receive(new Uint8Array(body));
-    response.writeHead(fault === null ? 204 : fault.code === 'BUSY' ? 503 : 403).end();
-  });
-  const listener = await openPort(options, onFault);
-  // It has no port of its own, and starts the timer for requests that never end with this event.
-  server.emit('listening');
-  listener.serve(socket => server.emit('connection', socket));
-  return listener;
-}
+    if (request.method !== 'POST') return { status: 405, headers: CLOSE };
+    const hasLength = request.headers['content-length'] !== undefined;
+    const body = hasLength ? await receiveBody(request, MESSAGE_BYTES_MAX).catch(() => null) : null;
+    if (body === null) return { status: 413, headers: CLOSE };
+    const fault = agent.receive(new Uint8Array(body));
+    if (fault === null) return { status: 204 };
+    onFault(fault);
+    return { status: fault.code === 'BUSY' ? 503 : 403 };
+  },
+});

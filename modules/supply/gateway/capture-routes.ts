@@ -52,7 +52,7 @@ export function captureRoutes(intake: IntakePorts, pages: Pages): readonly Route
       },
     },
     {
-      path: '/capture/:id',
+      path: '/capture/{id}',
       discover: existing(jobOf),
       GET: {
         xml: true,

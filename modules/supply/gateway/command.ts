@@ -15,7 +15,7 @@ import {
   unencryptedFault,
   usageError,
 } from '../../../cli/module.ts';
-import type { Access } from '../../../cli/module-server.ts';
+import type { Access } from '../../../server/routes/admission.ts';
 import { createConcealer } from '../capture/disclosures.ts';
 import { readLocalContexts } from '../capture/documents/local-contexts.ts';
 import { attributesOption, contextOption, fieldNames, onConflictOption } from '../capture/options.ts';

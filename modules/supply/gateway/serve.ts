@@ -8,9 +8,10 @@ import {
   selectSynced,
   terminationSignal,
 } from '../../../cli/module.ts';
-import { type Access, ignoreStdoutErrors, pinWallet, WalletFolder } from '../../../cli/module-server.ts';
+import { ignoreStdoutErrors, pinWallet, WalletFolder } from '../../../cli/module-server.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import type { Access } from '../../../server/routes/admission.ts';
 import { captureDocuments } from '../capture/capture.ts';
 import type { Conceal } from '../capture/disclosures.ts';
 import type { LocalContexts } from '../capture/documents/local-contexts.ts';

@@ -1,20 +1,21 @@
 /** Serves the methods as JSON over HTTP/1.1, as etcd's gRPC gateway does. */
 
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { promisify } from 'node:util';
 import { status } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 import { isForThisHost } from '../../../../cli/module.ts';
-import { readBody } from '../../../../cli/module-server.ts';
+import { receiveBody } from '../../../../server/http/request-body.ts';
+import { type Answer, type Exchange, type Protocol, serveConnections } from '../../../../server/routes/protocol.ts';
 import type { Backend } from '../namespace/gateway.ts';
+import type { Namespace } from '../namespace/namespace.ts';
 import type { Method } from './call.ts';
 import { EtcdError, etcdError } from './errors.ts';
 import { REQUEST_BYTES_MAX } from './grpc.ts';
 import { VERSION } from './methods.ts';
 import { decodeRequest, messageType } from './schema.ts';
 
+const JSON_TYPE = 'application/json';
 const HTTP_STATUSES: Partial<Record<status, number>> = {
   [status.INVALID_ARGUMENT]: 400,
   [status.OUT_OF_RANGE]: 400,
@@ -86,21 +87,23 @@ const DEFAULTS: readonly unknown[] = ['0', '', false, 'PUT'];
 const withoutDefaults = (message: object): object =>
   JSON.parse(JSON.stringify(message, (_, value) => (DEFAULTS.includes(value) ? undefined : value)));
 
-async function call(method: Method, request: IncomingMessage, response: ServerResponse): Promise<object | null> {
+const lineOf = (json: object): string => `${JSON.stringify(json)}\n`;
+const answerOf = (json: object, status = 200): Answer => ({ status, text: lineOf(json) });
+
+async function call(method: Method, exchange: Exchange): Promise<Answer> {
+  const { request, response } = exchange;
   const input = messageType(method.request);
   const output = messageType(method.response);
-  const ended = new AbortController();
-  response.once('close', () => ended.abort());
-  const { signal } = ended;
+  const signal = exchange.signal();
   const authority = request.headers.host ?? '';
-  const bytes = await promisify(readBody)(request, REQUEST_BYTES_MAX).catch(() =>
-    Promise.reject(etcdError('TOO_LARGE')),
-  );
+  const bytes = await receiveBody(request, REQUEST_BYTES_MAX);
+  if (bytes === null) throw etcdError('TOO_LARGE');
   const body = String(bytes).trim();
   if ('unary' in method)
-    return responseJson(output, await method.unary(parseRequest(input, body), { authority, signal }));
+    return answerOf(responseJson(output, await method.unary(parseRequest(input, body), { authority, signal })));
   // The requests of a stream are objects one after the other. None has a text with braces.
   const parsed = body.split(/(?<=\})\s*(?=\{)/).map(text => parseRequest(input, text));
+  response.setHeader('content-type', JSON_TYPE);
   await method.stream({
     authority,
     signal,
@@ -108,60 +111,50 @@ async function call(method: Method, request: IncomingMessage, response: ServerRe
     requests: (async function* () {
       yield* parsed;
     })(),
-    send: message =>
-      void (response.writableEnded || response.write(`${JSON.stringify({ result: responseJson(output, message) })}\n`)),
+    send: message => void (response.writableEnded || response.write(lineOf({ result: responseJson(output, message) }))),
     drained: () => (response.writableNeedDrain ? once(response, 'drain', { signal }).catch(() => {}) : null),
   });
-  return null;
+  return {};
+}
+
+async function healthOf({ follower }: Namespace): Promise<Answer> {
+  const reason =
+    follower.trouble?.code ??
+    (await follower.sync().then(
+      () => '',
+      ({ code }) => code,
+    ));
+  return answerOf({ health: String(reason === ''), reason }, reason === '' ? 200 : 503);
 }
 
 export function jsonServer(
-  { namespace, hostNames }: Backend,
+  { namespace, options: { hostNames = [] } }: Backend,
   methods: readonly Method[],
   explain: (error: unknown) => EtcdError,
 ): (socket: Socket) => void {
   const byRoute = new Map(methods.flatMap(method => method.routes.map(route => [route, method])));
-
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<object | null> {
-    // Any web page can post to this machine, and would write in the name of the wallet.
-    if (request.headers.origin !== undefined) throw new EtcdError(status.PERMISSION_DENIED, 'browsers may not call');
-    if (!isForThisHost(request, hostNames))
-      throw new EtcdError(status.PERMISSION_DENIED, 'not served under that host name: add it to --host-names');
-    const path = request.url!.split('?')[0]!;
-    if (path === '/version') return { etcdserver: VERSION, etcdcluster: VERSION };
-    if (path === '/livez') return { health: 'true' };
-    if (path === '/health' || path === '/readyz') {
-      const { follower } = namespace;
-      const reason =
-        follower.trouble?.code ??
-        (await follower.sync().then(
-          () => '',
-          ({ code }) => code,
-        ));
-      response.statusCode = reason === '' ? 200 : 503;
-      return { health: String(reason === ''), reason };
-    }
-    const method = request.method === 'POST' && byRoute.get(/^\/v3(?:alpha|beta)?\/(.*)/.exec(path)?.[1] ?? '');
-    if (!method) throw new EtcdError(status.NOT_FOUND, 'Not Found: POST to a route below /v3/, such as /v3/kv/range');
-    return call(method, request, response);
-  }
-
-  const server = createServer({ keepAliveTimeout: 120_000 }, async (request, response) => {
-    response.setHeader('content-type', 'application/json');
-    const json = await answer(request, response).catch(error => {
-      if (response.destroyed) return null;
+  const protocol: Protocol = {
+    headers: { 'content-type': JSON_TYPE },
+    async answer(exchange) {
+      const { request, path } = exchange;
+      // Any web page can post to this machine, and would write in the name of the wallet.
+      if (request.headers.origin !== undefined) throw new EtcdError(status.PERMISSION_DENIED, 'browsers may not call');
+      if (!isForThisHost(request, hostNames))
+        throw new EtcdError(status.PERMISSION_DENIED, 'not served under that host name: add it to --host-names');
+      if (path === '/version') return answerOf({ etcdserver: VERSION, etcdcluster: VERSION });
+      if (path === '/livez') return answerOf({ health: 'true' });
+      if (path === '/health' || path === '/readyz') return healthOf(namespace);
+      const method = request.method === 'POST' && byRoute.get(/^\/v3(?:alpha|beta)?\/(.*)/.exec(path)?.[1] ?? '');
+      if (!method) throw new EtcdError(status.NOT_FOUND, 'Not Found: POST to a route below /v3/, such as /v3/kv/range');
+      return call(method, exchange);
+    },
+    refuse(error, { request, response }) {
+      if (response.destroyed) return {};
       const { code, message } = explain(error);
-      if (response.headersSent) return { error: { code, message } };
-      response.statusCode = HTTP_STATUSES[code] ?? 500;
+      if (response.headersSent) return answerOf({ error: { code, message } });
       if (!request.complete) response.setHeader('connection', 'close');
-      return { error: message, code, message };
-    });
-    response.end(json === null ? '' : `${JSON.stringify(json)}\n`);
-  });
-  // It has no port of its own, and starts the timer for requests that never end with this event.
-  server.emit('listening');
-  return socket => {
-    server.emit('connection', socket);
-    socket.resume();
+      return answerOf({ error: message, code, message }, HTTP_STATUSES[code] ?? 500);
+    },
   };
+  return serveConnections(protocol, { keepAliveTimeout: 120_000 });
 }

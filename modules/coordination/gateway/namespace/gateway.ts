@@ -42,7 +42,6 @@ export interface Backend {
   /** The one that it listens on, also if the option is 0. */
   readonly port: number;
   readonly isSecure: boolean;
-  readonly hostNames: readonly string[];
   /** Writes a warning to the log. */
   onFault(fault: Fault): void;
   /** Reports an exception that has ended a request or a connection. */
@@ -59,7 +58,7 @@ export async function runGateway(
   context: Context,
 ): Promise<void> {
   const { home, output, urls } = context;
-  const { namespace: name, lockDelay = 0, hostNames = [] } = options;
+  const { namespace: name, lockDelay = 0 } = options;
   const isDue = createWarningLimit();
   function onFault(fault: Fault): void {
     if (isDue(fault.code)) output.warn(faultLine(fault).replace(/^error/, 'warning'));
@@ -101,7 +100,7 @@ export async function runGateway(
     const { address } = listener;
     const port = Number(address.split(':').at(-1));
     const keeper = new Keeper(namespace, lockDelay);
-    listener.serve(await serve({ namespace, keeper, wallet, options, port, onFault, isSecure, hostNames, onError }));
+    listener.serve(await serve({ namespace, keeper, wallet, options, port, onFault, isSecure, onError }));
     output.answerLine(
       { protocol, address, namespace: name, writers },
       () =>

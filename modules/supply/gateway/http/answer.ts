@@ -1,6 +1,9 @@
 /** Answers of the REST interface, and its errors. */
 import { faultOf, isSystemError } from '../../../../cli/module.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
+import type { Answer, Headers } from '../../../../server/routes/protocol.ts';
+
+export type { Answer, Headers };
 
 /** Why a request was refused, in the form of RFC 7807, with the exception names of EPCIS. */
 export interface RequestProblem {
@@ -10,20 +13,7 @@ export interface RequestProblem {
   readonly detail: string;
 }
 
-export type Headers = Readonly<Record<string, string>>;
-
-export interface Answer {
-  readonly status: number;
-  readonly headers?: Headers;
-  /** In the media type that was negotiated. */
-  readonly text?: string;
-}
-
-export const jsonAnswer = (body: unknown, headers: Headers = {}, status = 200): Answer => ({
-  status,
-  headers,
-  text: JSON.stringify(body),
-});
+export const jsonAnswer = (json: unknown, headers: Headers = {}, status = 200): Answer => ({ status, headers, json });
 
 /** Thrown to refuse a request. `exception` is a name of the standard without its ending, such as `NoSuchName`. */
 export class Refusal extends Error {

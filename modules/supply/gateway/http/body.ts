@@ -2,9 +2,9 @@
 
 import type { IncomingMessage } from 'node:http';
 import * as v from 'valibot';
-import { receiveBody } from '../../../../cli/module-server.ts';
 import { normaliseUtf8 } from '../../../../client/text/decode-text.ts';
 import { fromUtf8 } from '../../../../ledger/types/bytes.ts';
+import { receiveBody } from '../../../../server/http/request-body.ts';
 import { invalid, Refusal } from './answer.ts';
 import { headerOf } from './negotiation.ts';
 

@@ -1,7 +1,7 @@
 /** The headers with which client and server agree on media types, versions and the spelling of ids. */
 import type { IncomingMessage } from 'node:http';
 import Negotiator from 'negotiator';
-import { VERSION } from '../../../../cli/module-server.ts';
+import { VERSION } from '../../../../server/version.ts';
 import { QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
 import { type Headers, notAcceptable } from './answer.ts';
 

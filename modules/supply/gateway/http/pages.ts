@@ -73,7 +73,7 @@ export function createPages(): Pages {
       return [left.slice(0, perPage), linkTo(call, left.length > perPage ? keyOf(left[perPage - 1]!) : null)];
     },
     route: {
-      path: '/nextPageToken/:token',
+      path: '/nextPageToken/{token}',
       DELETE: {
         isBodiless: true,
         answer({ ids: [token] }) {

@@ -1,6 +1,7 @@
 /** The resources of the REST interface. */
 import type { IncomingMessage } from 'node:http';
-import type { Scheduler, Scope } from '../../../../cli/module-server.ts';
+import type { Scope } from '../../../../server/auth/scopes.ts';
+import type { Scheduler } from '../../../../server/scheduling/scheduler.ts';
 import { type Answer, type Headers, Refusal } from './answer.ts';
 import type { Stream } from './websocket.ts';
 
@@ -27,7 +28,7 @@ export interface Operation {
 }
 
 export interface Route {
-  /** In the syntax of Fastify. */
+  /** A parameter is written as `{name}`. */
   readonly path: string;
   readonly GET?: Operation;
   readonly POST?: Operation;

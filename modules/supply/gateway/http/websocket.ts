@@ -2,9 +2,9 @@
 import type { IncomingMessage } from 'node:http';
 import { promisify } from 'node:util';
 import websocket, { type WebSocket } from '@fastify/websocket';
-import type { FastifyInstance, FastifyRequest, RouteOptions } from 'fastify';
+import type { FastifyInstance, FastifyReply, RouteOptions } from 'fastify';
 import { type Headers, invalid, unavailable } from './answer.ts';
-import { checkVersions, headerOf, VERSION_HEADERS } from './negotiation.ts';
+import { headerOf, VERSION_HEADERS } from './negotiation.ts';
 
 export interface Channel {
   /** Resolves once the text has left, so that a slow client holds up only its own subscription. */
@@ -22,8 +22,8 @@ export interface Stream {
 
 /** Rejects once the client may no longer read, as when its token has expired. */
 type CheckAccess = (request: IncomingMessage) => Promise<void>;
-/** Returns nothing for a resource that has no WebSocket. */
-type Subscribe = (request: FastifyRequest) => Promise<Stream> | undefined;
+/** Checks the request. Returns nothing for a resource that has no WebSocket. */
+type Subscribe = (reply: FastifyReply) => Promise<Stream | undefined>;
 type WebSocketOptions = Pick<RouteOptions, 'preValidation' | 'preHandler' | 'wsHandler'>;
 
 /** Each costs a query at a node for every block. */
@@ -58,10 +58,9 @@ export async function registerWebSockets(
     for (const [name, value] of Object.entries(headers)) lines.push(`${name}: ${value}`);
   });
   return subscribe => ({
-    async preValidation(request) {
+    async preValidation(request, reply) {
       if (!request.ws) return;
-      checkVersions(request.raw);
-      const stream = await subscribe(request);
+      const stream = await subscribe(reply);
       if (stream === undefined)
         throw invalid('this resource has no WebSocket', 'open /queries/NAME/events?stream=true');
       streams.set(request.raw, stream);

@@ -91,7 +91,7 @@ export function queryRoutes({ queries, subscriptions, repository, pages }: Query
       POST: { answer: create },
     },
     {
-      path: '/queries/:name',
+      path: '/queries/{name}',
       discover: existing(queryOf),
       GET: { answer: call => jsonAnswer(view(queryOf(call))) },
       DELETE: {
@@ -107,7 +107,7 @@ export function queryRoutes({ queries, subscriptions, repository, pages }: Query
       },
     },
     {
-      path: '/queries/:name/events',
+      path: '/queries/{name}/events',
       discover: existing(queryOf),
       GET: { xml: true, answer: eventsOf },
       async subscribe(call) {
@@ -119,7 +119,7 @@ export function queryRoutes({ queries, subscriptions, repository, pages }: Query
       },
     },
     {
-      path: '/queries/:name/subscriptions',
+      path: '/queries/{name}/subscriptions',
       discover: existing(queryOf),
       GET: {
         answer(call) {
@@ -141,7 +141,7 @@ export function queryRoutes({ queries, subscriptions, repository, pages }: Query
       },
     },
     {
-      path: '/queries/:name/subscriptions/:id',
+      path: '/queries/{name}/subscriptions/{id}',
       discover: call => ({ 'gs1-query-min-record-time': webhookOf(call).minRecordTime }),
       GET: { answer: call => jsonAnswer(webhookOf(call)) },
       DELETE: {

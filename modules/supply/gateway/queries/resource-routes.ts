@@ -79,7 +79,7 @@ export function resourceRoutes({ repository, catalogue, pages, createEvent }: Re
   });
 
   const memberOf = (name: string): Route => ({
-    path: `/${name}/:id`,
+    path: `/${name}/{id}`,
     discover: existing(call => find(name, call)),
     GET: { answer: call => find(name, call).then(() => collection(['events'])) },
   });
@@ -93,10 +93,10 @@ export function resourceRoutes({ repository, catalogue, pages, createEvent }: Re
       },
     },
     { path: '/events', GET: events(() => 'events'), POST: createEvent },
-    eventsAt('/events/:id', 'events'),
+    eventsAt('/events/{id}', 'events'),
     { path: '/eventTypes', GET: { answer: call => collection(...pages.of(call, EVENT_TYPES.toSorted(), String)) } },
     { path: '/epcs', GET: { answer: listEpcs } },
     ...LIST_NAMES.map((name): Route => ({ path: `/${name}`, GET: { answer: call => listNamed(name, call) } })),
-    ...COLLECTIONS.flatMap(name => [memberOf(name), eventsAt(`/${name}/:id/events`, name)]),
+    ...COLLECTIONS.flatMap(name => [memberOf(name), eventsAt(`/${name}/{id}/events`, name)]),
   ];
 }
