@@ -13,12 +13,19 @@ import { terminationSignal } from '../../cli/termination-signals.ts';
 import type { PassphraseOptions } from '../../cli/wallet/passphrase.ts';
 import { openSignatory } from '../../cli/wallet/store.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
+import { declarationsOf } from '../../node/composition/declarations.ts';
 import { needsToken, unencryptedFault } from '../../server/auth/exposure.ts';
 import { Admission } from '../../server/routes/admission.ts';
-import type { ModuleHttp } from './module-http.ts';
-import { gatewayRoutes } from './routes.ts';
+import { createLedger } from './ledger.ts';
+import type { Gateway, ModuleHttp } from './module-http.ts';
+import { documentRoutes } from './openapi/routes.ts';
+import { readRoutes } from './reads.ts';
 import { createMetrics } from './server/metrics.ts';
 import { startServer } from './server/server.ts';
+import { statusRoutes } from './status.ts';
+import { Outcomes } from './transactions/outcomes.ts';
+import { Payloads } from './transactions/payload.ts';
+import { transactionRoutes } from './transactions/routes.ts';
 
 export interface RunOptions extends PassphraseOptions, GenesisOptions {
   readonly wallet: string;
@@ -61,20 +68,20 @@ export async function runGateway(options: RunOptions, context: Context, parts: r
   ignoreStdoutErrors();
   const stopping = new AbortController();
   const metrics = createMetrics();
-  const routes = gatewayRoutes({
-    modules: await context.modules.loadNode(),
-    parts,
-    nodes,
-    wallet,
-    metrics,
-    stopped: stopping.signal,
-    onFault,
-  });
-  const server = await startServer(routes, options.port, {
-    admission: new Admission(access, settings.rpc),
-    metrics,
-    onFault,
-  });
+  const modules = await context.modules.loadNode();
+  const ledger = createLedger(nodes);
+  const outcomes = new Outcomes({ ledger, wallet, stopped: stopping.signal, onFault });
+  const payloads = new Payloads(parts.flatMap(({ checkLeaf }) => checkLeaf ?? []));
+  const gateway: Gateway = { rules: modules.rules, nodes, wallet, ledger, payloads };
+  const described = [
+    ...transactionRoutes(gateway, parts, outcomes),
+    ...parts.flatMap(part => part.routes?.(gateway) ?? []),
+    ...readRoutes(declarationsOf(modules).groups, ledger),
+    ...statusRoutes(gateway, metrics, outcomes),
+  ];
+  const routes = [...described, ...documentRoutes(described, parts, ledger)];
+  const ports = { admission: new Admission(access, settings.rpc), metrics, onFault };
+  const server = await startServer(routes, options.port, ports);
   const terminated = terminationSignal();
   output.answerLine(
     { url: server.url, account: wallet.address },

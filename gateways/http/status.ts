@@ -1,26 +1,18 @@
 /** What the gateway says about itself: its account, its health and its metrics. */
 import * as v from 'valibot';
-import type { Address } from '../../ledger/types/address.ts';
 import { err, type Fault, ok } from '../../ledger/types/errors.ts';
 import { addressText, named, note } from '../../server/schemas.ts';
-import type { Ledger } from './ledger.ts';
+import type { Gateway } from './module-http.ts';
 import type { Metrics } from './server/metrics.ts';
 import { Problem } from './server/problem.ts';
 import { type Route, route } from './server/route.ts';
 import type { Outcomes } from './transactions/outcomes.ts';
 
-interface StatusPorts {
-  readonly ledger: Ledger;
-  readonly metrics: Metrics;
-  readonly outcomes: Outcomes;
-  readonly account: Address;
-}
-
 const healthy = {
   200: { description: 'It is.', schema: named('Health', 'A passed probe.', v.object({ ok: v.boolean() })) },
 };
 
-export const statusRoutes = ({ ledger, metrics, outcomes, account }: StatusPorts): Route[] => [
+export const statusRoutes = ({ ledger, wallet }: Gateway, metrics: Metrics, outcomes: Outcomes): Route[] => [
   route({
     id: 'getGateway',
     method: 'GET',
@@ -38,7 +30,7 @@ export const statusRoutes = ({ ledger, metrics, outcomes, account }: StatusPorts
         ),
       },
     },
-    answer: () => ({ json: { account } }),
+    answer: () => ({ json: { account: wallet.address } }),
   }),
   route({
     id: 'isLive',

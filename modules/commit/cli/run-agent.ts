@@ -49,12 +49,9 @@ function poolAt(url: string, onFault: (fault: Fault) => void): Pool {
 }
 
 export async function runAgent(context: Context, settings: AgentSettings, peers: Peers): Promise<void> {
-  const { home, output } = context;
+  const { output } = context;
   const { database, port } = settings;
-  const wallet = await openSignatory({ home, output }, settings.wallet, {
-    ...settings,
-    timeout: Number.POSITIVE_INFINITY,
-  });
+  const wallet = await openSignatory(context, settings.wallet, { ...settings, timeout: Number.POSITIVE_INFINITY });
   const { rpc } = await pinWallet(context, settings);
   const onFault = warningsTo(output);
   await using running = new AsyncDisposableStack();

@@ -5,6 +5,7 @@ import { waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { type Fault, FaultError } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
+import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import { isDecided, isSame, WORKING } from '../protocol/standing.ts';
 import { type Heard, type Memory, NO_MEMORY, step } from '../protocol/three-phase.ts';
 import type { Decision } from '../rules/tally.ts';
@@ -120,7 +121,8 @@ interface StepPorts {
 /** Takes the steps of `3pc`. Those of one transaction take turns. */
 class ThreePhaseSteps {
   readonly #ports: StepPorts;
-  readonly #memories = new Map<Hash, Memory>();
+  /** Peers may vote on what no application here ever begins. */
+  readonly #memories = new BoundedMap<Hash, Memory>(2 * ACTIVE_MAX);
   readonly #queues = new Map<Hash, Promise<unknown>>();
   #queued = 0;
 
@@ -166,8 +168,6 @@ class ThreePhaseSteps {
     if (hasChanged && !(await (stored === null ? journal.add(entry) : journal.replace(stored, standing)))) return;
     this.#memories.delete(id);
     if (!isDecided(standing.phase)) this.#memories.set(id, memory);
-    // Peers may vote on what no application here ever begins.
-    if (this.#memories.size > 2 * ACTIVE_MAX) this.#memories.delete(this.#memories.keys().next().value!);
     if (sendTo.length > 0) {
       // A message that a vault does not sign at once counts as lost.
       const sealed = sealMessage(waitingAtMost(key, { timeoutMs: 0 }), { terms, from: account, standing });

@@ -33,8 +33,7 @@ const poolBusy = (): FaultError =>
 
 export function shareOf(pool: SizedPool): PoolShare {
   const size = pool.options?.max ?? POOL_SIZE_DEFAULT;
-  const semaphore = semaphores.get(pool) ?? createSemaphore(Math.max(1, size - 1));
-  semaphores.set(pool, semaphore);
+  const semaphore = semaphores.getOrInsertComputed(pool, () => createSemaphore(Math.max(1, size - 1)));
   const holders = new Map<string, () => void>();
 
   function finished(branch: string): void {

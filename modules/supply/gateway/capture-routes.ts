@@ -7,8 +7,7 @@ import { checkRollback } from './document-limits.ts';
 import { type Answer, invalid, jsonAnswer, notFound, Refusal } from './http/answer.ts';
 import { cbvFormatOf, headerOf } from './http/negotiation.ts';
 import type { Pages } from './http/pages.ts';
-import type { Operation } from './http/route.ts';
-import { type Call, existing, type Route } from './http/route.ts';
+import { type Call, existing, type Operation, type Route } from './http/route.ts';
 import { accept, type IntakePorts } from './intake.ts';
 import type { CaptureJob, EndedJob } from './job-records.ts';
 import type { Repository } from './queries/repository.ts';
@@ -56,7 +55,7 @@ export function captureRoutes(intake: IntakePorts, pages: Pages): readonly Route
       discover: existing(jobOf),
       GET: {
         xml: true,
-        answer: call => (call.wantsXml ? { status: 200, text: jobXml(jobOf(call)) } : jsonAnswer(jobOf(call))),
+        answer: call => (call.wantsXml ? { text: jobXml(jobOf(call)) } : jsonAnswer(jobOf(call))),
       },
     },
   ];

@@ -1,37 +1,8 @@
 import type { Command } from 'commander';
-import {
-  type Context,
-  contextOf,
-  GENESIS_OPTION,
-  type GenesisOptions,
-  integer,
-  isLoopback,
-  type ModuleCli,
-  needsCredentials,
-  type Output,
-  openSignatory,
-  PASSPHRASE_OPTION,
-  type PassphraseOptions,
-  unencryptedFault,
-  usageError,
-} from '../../../cli/module.ts';
-import type { Access } from '../../../server/routes/admission.ts';
-import { createConcealer } from '../capture/disclosures.ts';
-import { readLocalContexts } from '../capture/documents/local-contexts.ts';
+import { contextOf, GENESIS_OPTION, integer, type ModuleCli, PASSPHRASE_OPTION } from '../../../cli/module.ts';
 import { attributesOption, contextOption, fieldNames, onConflictOption } from '../capture/options.ts';
-import { type AllowedHosts, parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
-
-interface GatewayOptions extends PassphraseOptions, GenesisOptions {
-  readonly wallet: string;
-  readonly port: number;
-  readonly host: string;
-  readonly authHome?: string;
-  readonly conceal?: readonly string[];
-  readonly onConflict: 'refuse' | 'flag';
-  readonly attributes?: readonly string[];
-  readonly context?: readonly string[];
-  readonly webhookHosts?: AllowedHosts;
-}
+import type { GatewayOptions } from './serve.ts';
+import { parseAllowedHosts } from './subscriptions/allowed-hosts.ts';
 
 export const epcisGatewayCli: ModuleCli = {
   name: 'epcis',
@@ -58,36 +29,9 @@ function registerGateway(supply: Command): void {
     .option(...GENESIS_OPTION)
     .option(...PASSPHRASE_OPTION)
     .addHelpText('after', '\nExample:\n  quorate supply gateway --wallet org0 --passphrase-file org0.passphrase')
-    .action((options: GatewayOptions, command: Command) => run(options, contextOf(command)));
-}
-
-async function accessOf({ host, port, authHome }: GatewayOptions, output: Output): Promise<Access> {
-  const { checkHost, loadAuthSettings, openAccess } = await import('../../../cli/module-server.ts');
-  checkHost(host);
-  if (authHome === undefined && isLoopback(host)) return { host, hosts: [], guard: null };
-  const config = authHome === undefined ? null : loadAuthSettings(authHome, { host, port });
-  if (config === null || !needsCredentials(config))
-    throw usageError(
-      `whoever reaches ${host} could record events in the name of the wallet`,
-      'give --auth-home a directory in which quorate auth init has run',
-    );
-  const access = await openAccess(authHome!, config, output);
-  const unencrypted = unencryptedFault(config);
-  if (unencrypted) output.warn(`warning: ${unencrypted.message}; ${unencrypted.hint}`);
-  return access;
-}
-
-async function run(options: GatewayOptions, context: Context): Promise<void> {
-  const { wallet: walletName, port, onConflict, attributes = [], webhookHosts: allowedHosts = [] } = options;
-  const conceal = options.conceal === undefined ? null : createConcealer(options.conceal, context.home);
-  const contexts = readLocalContexts(options.context);
-  const access = await accessOf(options, context.output);
-  const wallet = await openSignatory(context, walletName, { ...options, timeout: Number.POSITIVE_INFINITY });
-  // Other commands start faster without the server.
-  const { serve } = await import('./serve.ts');
-  const { genesis } = options;
-  await serve(
-    { walletName, wallet, genesis, port, access, conceal, contexts, onConflict, attributes, allowedHosts },
-    context,
-  );
+    .action(async (options: GatewayOptions, command: Command) => {
+      // Other commands start faster without the server.
+      const { serve } = await import('./serve.ts');
+      await serve(options, contextOf(command));
+    });
 }

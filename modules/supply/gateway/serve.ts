@@ -4,17 +4,30 @@ import {
   type Context,
   chainInfoFromNode,
   type GenesisOptions,
+  isLoopback,
+  needsCredentials,
+  type Output,
+  openSignatory,
+  type PassphraseOptions,
   roundRobinClients,
   selectSynced,
   terminationSignal,
+  unencryptedFault,
+  usageError,
 } from '../../../cli/module.ts';
-import { ignoreStdoutErrors, pinWallet, WalletFolder } from '../../../cli/module-server.ts';
-import type { Signatory } from '../../../client/wallet/signing-key.ts';
+import {
+  checkHost,
+  ignoreStdoutErrors,
+  loadAuthSettings,
+  openAccess,
+  pinWallet,
+  WalletFolder,
+} from '../../../cli/module-server.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
 import type { Access } from '../../../server/routes/admission.ts';
 import { captureDocuments } from '../capture/capture.ts';
-import type { Conceal } from '../capture/disclosures.ts';
-import type { LocalContexts } from '../capture/documents/local-contexts.ts';
+import { createConcealer } from '../capture/disclosures.ts';
+import { readLocalContexts } from '../capture/documents/local-contexts.ts';
 import { checkCanFlag } from '../capture/options.ts';
 import { parseDocument } from '../client/epcis.ts';
 import { lockFolder, openAcceptedDocuments } from './accepted-documents.ts';
@@ -34,32 +47,47 @@ import { openStore } from './store.ts';
 import type { AllowedHosts } from './subscriptions/allowed-hosts.ts';
 import { newestNetworkOf, startSubscriptions, type Webhook } from './subscriptions/subscriptions.ts';
 
-interface Settings extends GenesisOptions {
-  readonly walletName: string;
-  readonly wallet: Signatory;
+export interface GatewayOptions extends PassphraseOptions, GenesisOptions {
+  readonly wallet: string;
   readonly port: number;
-  readonly access: Access;
-  readonly conceal: Conceal | null;
-  readonly contexts: LocalContexts;
+  readonly host: string;
+  readonly authHome?: string;
+  readonly conceal?: readonly string[];
   readonly onConflict: 'refuse' | 'flag';
-  readonly attributes: readonly string[];
-  readonly allowedHosts: AllowedHosts;
+  readonly attributes?: readonly string[];
+  readonly context?: readonly string[];
+  readonly webhookHosts?: AllowedHosts;
 }
 
-export async function serve(settings: Settings, given: Context): Promise<void> {
-  const { walletName, wallet, port, access, conceal, contexts, onConflict, allowedHosts } = settings;
+async function accessOf({ host, port, authHome }: GatewayOptions, output: Output): Promise<Access> {
+  checkHost(host);
+  if (authHome === undefined && isLoopback(host)) return { host, hosts: [], guard: null };
+  const config = authHome === undefined ? null : loadAuthSettings(authHome, { host, port });
+  if (config === null || !needsCredentials(config))
+    throw usageError(
+      `whoever reaches ${host} could record events in the name of the wallet`,
+      'give --auth-home a directory in which quorate auth init has run',
+    );
+  const access = await openAccess(authHome!, config, output);
+  const unencrypted = unencryptedFault(config);
+  if (unencrypted) output.warn(`warning: ${unencrypted.message}; ${unencrypted.hint}`);
+  return access;
+}
+
+export async function serve(options: GatewayOptions, given: Context): Promise<void> {
+  const { wallet: walletName, port, onConflict, attributes = [], webhookHosts: allowedHosts = [] } = options;
+  const conceal = options.conceal === undefined ? null : createConcealer(options.conceal, given.home);
+  const contexts = readLocalContexts(options.context);
+  const access = await accessOf(options, given.output);
+  const wallet = await openSignatory(given, walletName, { ...options, timeout: Number.POSITIVE_INFINITY });
   const folder = new WalletFolder(given.home, walletName).path;
-  const unlock = await lockFolder(folder);
-  const store = openStore(folder);
+  await using running = new AsyncDisposableStack();
+  running.defer(await lockFolder(folder));
+  const store = running.adopt(openStore(folder), opened => opened.close());
   const webhooks = store.table<Webhook>('webhooks');
   const documents = openAcceptedDocuments(folder);
   const stored = { storedId: newestNetworkOf(webhooks), hasQueue: documents.left.length > 0 };
-  const pinning = pinWallet(given, { wallet: walletName, genesis: settings.genesis }, stored);
-  const context = await pinning.catch(error => {
-    store.close();
-    unlock();
-    throw error;
-  });
+  const context = await pinWallet(given, options, stored);
   const { output } = context;
   const log = createGatewayLog(output, () => process.stdout.writableLength + process.stderr.writableLength);
   ignoreStdoutErrors();
@@ -72,14 +100,8 @@ export async function serve(settings: Settings, given: Context): Promise<void> {
       const synced = await selectSynced(context);
       const { rpc } = synced;
       if (onConflict === 'flag') await checkCanFlag(rpc);
-      const ports = {
-        nodes: roundRobinClients(synced),
-        chainInfo: await chainInfoFromNode(rpc),
-        wallet,
-        onConflict,
-        attributes: settings.attributes,
-        signal,
-      };
+      const nodes = roundRobinClients(synced);
+      const ports = { nodes, chainInfo: await chainInfoFromNode(rpc), wallet, onConflict, attributes, signal };
       const results =
         behaviour === 'rollback'
           ? [await captureAllOrNone(accepted[0]!, ports)]
@@ -91,41 +113,30 @@ export async function serve(settings: Settings, given: Context): Promise<void> {
     statesOf: async things => thingStates((await selectSynced(context)).rpc, things),
     ...log,
   });
-  const stopping = new AbortController();
-  const stopped = stopping.signal;
-  try {
-    const ledger = followLedger(context.rpc, repository, stopped);
-    const subscriptions = startSubscriptions({
-      webhooks,
-      ledger,
-      allowedHosts,
-      stopped,
-      ...log,
-    });
-    const intake = { jobs, conceal, contexts };
-    const pages = createPages();
-    const catalogue = createCatalogue(store, ledger, stopped);
-    const routes = [
-      ...captureRoutes(intake, pages),
-      ...resourceRoutes({ repository, catalogue, pages, createEvent: createEvent(intake, repository) }),
-      ...queryRoutes({ queries: store.table('queries'), subscriptions, repository, pages }),
-      pages.route,
-    ];
-    const gateway = await startGateway(routes, { port, access, onRefusal: log.onRefusal });
-    const terminated = terminationSignal();
-    output.answerLine(
-      { url: `${gateway.url}/capture`, baseUrl: gateway.url },
-      () =>
-        `EPCIS documents are accepted at ${gateway.url}/capture and signed by ${walletName}, until Ctrl-C\n` +
-        `queries and subscriptions are served at ${gateway.url}`,
-    );
-    await terminated;
-    await gateway.close();
-  } finally {
-    stopping.abort();
+  running.defer(async () => {
     const left = await jobs.stop();
-    store.close();
-    unlock();
     if (left > 0) output.note(`documents that are left for the next time the gateway runs: ${left}`);
-  }
+  });
+  const { signal: stopped } = running.adopt(new AbortController(), stopping => stopping.abort());
+  const ledger = followLedger(context.rpc, repository, stopped);
+  const subscriptions = startSubscriptions({ webhooks, ledger, allowedHosts, stopped, ...log });
+  const intake = { jobs, conceal, contexts };
+  const pages = createPages();
+  const catalogue = createCatalogue(store, ledger, stopped);
+  const routes = [
+    ...captureRoutes(intake, pages),
+    ...resourceRoutes({ repository, catalogue, pages, createEvent: createEvent(intake, repository) }),
+    ...queryRoutes({ queries: store.table('queries'), subscriptions, repository, pages }),
+    pages.route,
+  ];
+  const gateway = await startGateway(routes, { port, access, onRefusal: log.onRefusal });
+  const terminated = terminationSignal();
+  output.answerLine(
+    { url: `${gateway.url}/capture`, baseUrl: gateway.url },
+    () =>
+      `EPCIS documents are accepted at ${gateway.url}/capture and signed by ${walletName}, until Ctrl-C\n` +
+      `queries and subscriptions are served at ${gateway.url}`,
+  );
+  await terminated;
+  await gateway.close();
 }

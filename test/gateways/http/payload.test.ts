@@ -4,7 +4,7 @@ import { MODULE_HTTP } from '../../../app/http.ts';
 import { MODULES } from '../../../app/rules.ts';
 import type { Gateway } from '../../../gateways/http/module.ts';
 import { createComponents } from '../../../gateways/http/openapi/schemas.ts';
-import { parseBody } from '../../../gateways/http/server/json-body.ts';
+import { parseBody } from '../../../gateways/http/server/input.ts';
 import { Payloads } from '../../../gateways/http/transactions/payload.ts';
 import { typedRequestBody } from '../../../gateways/http/transactions/request.ts';
 import { toHex, utf8 } from '../../../ledger/types/bytes.ts';

@@ -63,12 +63,13 @@ export interface Cluster {
   members(authority: string): Promise<object[]>;
 }
 
-export async function joinCluster({ namespace, wallet, options, port, isSecure, onFault }: Backend): Promise<Cluster> {
+export async function joinCluster({ namespace, wallet, options, port, onFault }: Backend): Promise<Cluster> {
   const { rpc, member, name } = namespace;
   const prefix = `${member}/etcd-gateways/`;
   const url = options.advertiseClientUrl ?? null;
   const place = idOf(`${hostname()} ${options.host}`);
   const id = idOf(url ?? `${place} ${port}`);
+  const isSecure = options.certFile !== undefined;
   const own: Announcement = { id, namespace: name, url, place, port, isSecure, isLoopback: isLoopback(options.host) };
 
   const send = (operation: Operation) =>

@@ -1,6 +1,5 @@
 /** gRPC and JSON on one port. */
-import type { Serve } from '../namespace/gateway.ts';
-import { GREETING_MS } from '../namespace/listener.ts';
+import { GREETING_MS, type Serve } from '../namespace/gateway.ts';
 import { toEtcdError } from './errors.ts';
 import { grpcServer } from './grpc.ts';
 import { jsonServer } from './json.ts';

@@ -9,7 +9,7 @@ const INTERVAL_MS = 30_000;
 async function compactOnce(namespace: Namespace, keptRevisions: number): Promise<void> {
   const { revision, compacted, bytes } = namespace.replica.head;
   const kept = Math.min(keptRevisions, bytes > 0.75 * QUOTA_BYTES ? (revision - compacted) >>> 1 : revision);
-  // Not for each new revision: watches that resume must find theirs.
+  // Compact in steps of a tenth, not at each new revision: watches that resume must find theirs.
   if (revision - kept > compacted + kept / 10) await namespace.send(compact, { revision: revision - kept });
   for (let swept = -1; swept < namespace.replica.head.swept;) {
     const { replica, follower } = namespace;

@@ -169,16 +169,20 @@ export class Follower extends EventEmitter<Events> {
       this.emit('load');
     }
     if (replica === this.replica) this.emit('update');
-    for (const waiter of this.#waiters)
-      if (waiter.position <= this.replica.head.position && this.#waiters.delete(waiter)) waiter.resolve();
+    for (const waiter of this.#waiters) if (waiter.position <= this.replica.head.position) this.#take(waiter).resolve();
+  }
+
+  #take(waiter: Waiter): Waiter {
+    this.#waiters.delete(waiter);
+    return waiter;
   }
 
   #checkWaiters(): void {
     const now = performance.now();
     for (const waiter of this.#waiters)
-      if (now - waiter.since > REQUEST_TIMEOUT_MS && this.#waiters.delete(waiter)) waiter.reject(timedOut());
+      if (now - waiter.since > REQUEST_TIMEOUT_MS) this.#take(waiter).reject(timedOut());
     const [first] = this.#waiters;
-    // Only a call that began before the entry existed: a later one may be slow because its page is large.
+    // Restart only a poll that began before the entry existed: a later one may be slow because its page is large.
     if (
       first !== undefined &&
       this.#loading === null &&

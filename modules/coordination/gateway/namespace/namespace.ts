@@ -1,5 +1,6 @@
 /** A namespace as a gateway has it: a replica to read, and requests to the ledger. */
 import { once } from 'node:events';
+import type { Output } from '../../../../cli/module.ts';
 import { fetchEntry } from '../../../../client/reading/state-reader.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
@@ -25,8 +26,7 @@ export interface NamespaceOptions extends Pick<WriterPorts, 'rpc' | 'wallet' | '
   readonly access: Access;
   /** Aborted to stop, or with the reason why the gateway cannot go on. */
   readonly stop: AbortController;
-  onProgress(done: number, total: number): void;
-  onRecovery(): void;
+  readonly output: Output;
 }
 
 export interface Namespace {
@@ -60,7 +60,7 @@ async function findAccess({ rpc, wallet, name, protocol, access }: NamespaceOpti
 }
 
 export async function openNamespace(options: NamespaceOptions): Promise<Namespace> {
-  const { rpc, wallet, name, stop, onFault } = options;
+  const { rpc, wallet, name, stop, onFault, output } = options;
   // Fails under pow, where no read is sure to be current.
   const status = unwrap(await rpc.call('chain_getStatus', { consistency: 'linearizable' }));
   const { member } = unwrap(await rpc.call('account_get', { address: wallet.address }));
@@ -71,9 +71,13 @@ export async function openNamespace(options: NamespaceOptions): Promise<Namespac
       hint: 'see quorate members add-account',
     });
   let access = await findAccess(options);
+  let showProgress: ((done: number) => void) | undefined;
   const follower = new Follower(rpc, name, stop.signal)
-    .on('progress', options.onProgress)
-    .on('trouble', fault => (fault ? onFault(fault) : options.onRecovery()));
+    .on('progress', (done, total) => {
+      showProgress ??= output.progress(`Loading ${name}`, total);
+      showProgress(done);
+    })
+    .on('trouble', fault => (fault ? onFault(fault) : output.warn('the gateway is up to date again')));
   const writer = new Writer({ rpc, wallet, status, follower, stopped: stop.signal, onFault });
   follower.run().catch(error => stop.abort(error));
   await once(follower, 'load', { signal: stop.signal });

@@ -118,7 +118,9 @@ export class Writer {
     const blocked = new Set([...this.#inFlight].flat().map(({ order }) => order));
     const ready = this.#queue.filter(({ order }) => order === undefined || !blocked.has(order));
     const alone = ready.findIndex(({ isAlone }) => isAlone);
-    const batch = new Set(firstBatch<Waiting>(alone < 0 ? ready : ready.slice(0, alone || 1), this.#capacity));
+    // A request that must go alone ends the batch before it, or is the whole batch if it is the first.
+    const candidates = alone < 0 ? ready : ready.slice(0, Math.max(alone, 1));
+    const batch = new Set(firstBatch<Waiting>(candidates, this.#capacity));
     this.#setQueue(this.#queue.filter(each => !batch.has(each)));
     return [...batch];
   }

@@ -2,8 +2,7 @@
 import type { Socket } from 'node:net';
 import { FaultError } from '../../../../ledger/types/errors.ts';
 import type { LeaseId } from '../../rules/records.ts';
-import type { Serve } from '../namespace/gateway.ts';
-import { GREETING_MS } from '../namespace/listener.ts';
+import { GREETING_MS, type Serve } from '../namespace/gateway.ts';
 import { Connection } from './connection.ts';
 import { framesOf, juteFrame, juteId, MalformedError } from './jute.ts';
 import { reapRegularly } from './reaper.ts';
@@ -29,15 +28,15 @@ export const serveZooKeeper: Serve = async backend => {
   function closeAll(): void {
     for (const connection of connections.values()) connection.close();
   }
-  // A client whose session has ended or moved learns that when it connects again. So it does of watches that were missed.
+  // Closing makes a client connect again. It then learns whether its session has ended or moved, and what it has missed.
   namespace.follower
     .on('load', closeAll)
     // As a server that has lost its quorum: clients must not take the silence of their watches for no change.
     .on('trouble', fault => fault && closeAll())
     .on('changes', entries => {
       for (const { change } of entries) {
-        const connection =
-          change.type === 'lease' && !keeper.keeps(keeper.lease(change.id)) && connections.get(change.id);
+        if (change.type !== 'lease' || keeper.keeps(keeper.lease(change.id))) continue;
+        const connection = connections.get(change.id);
         if (connection && !connection.isLeaving) connection.close();
       }
     });

@@ -45,7 +45,7 @@ export async function openSession(
   const lease = keeper.lease(id);
   if (lease === null || lease.secret !== sha256Hex(password)) return 'expired';
   if (lease.member !== namespace.member) return 'elsewhere';
-  // Also at the same gateway: it comes after the writes of the former connection.
+  // Adopt it even if this gateway has it already: that waits for the writes of the former connection.
   const adopted = await withinBudget(keeper.adopt(id, { order: id }));
   return adopted?.decline === null ? { id, timeoutMs: lease.ttlMs, password, isOnLedger: true } : 'expired';
 }

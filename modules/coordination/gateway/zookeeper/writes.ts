@@ -1,10 +1,20 @@
 /** Sends writes to the ledger. Running them again on the replica gives their replies. */
-import { FaultError } from '../../../../ledger/types/errors.ts';
+import { utf8 } from '../../../../ledger/types/bytes.ts';
+import { type Fault, FaultError } from '../../../../ledger/types/errors.ts';
 import { applyStep, type Caller, MULTI_STEPS_MAX, multi, type TreeStep } from '../../rules/multi.ts';
 import { TTL_MS_MAX } from '../../rules/records.ts';
-import { isPath, nodeAt, type TreeNode } from '../../rules/tree.ts';
+import {
+  ACL_ENTRIES_MAX,
+  type AclEntry,
+  ALL_PERMISSIONS,
+  ANYONE,
+  IDENTITY_BYTES_MAX,
+  isPath,
+  nodeAt,
+  PERMISSIONS,
+  type TreeNode,
+} from '../../rules/tree.ts';
 import type { Backend } from '../namespace/gateway.ts';
-import { aclOf, hasDigest, hidesData, PUBLIC_ACL } from './acl.ts';
 import { changesConfig } from './config-node.ts';
 import type { Jute } from './jute.ts';
 import { END_OF_MULTI, type ErrorName, failedStep, OPCODES, type Reply, statOf } from './protocol.ts';
@@ -39,6 +49,33 @@ const MODES = [
   ['persistent', true, true],
 ] as const;
 
+/** The scheme `auth` stands for the identities of the connection. Null if the list is not valid. */
+function aclOf(given: readonly AclEntry[], identities: readonly string[]): AclEntry[] | null {
+  const entries = new Map<string, AclEntry>();
+  for (const entry of given) {
+    const named = entry.identity.startsWith('auth:') ? identities : [entry.identity];
+    const isValid = (each: string): boolean =>
+      each === ANYONE || (/^digest:[^:]*:[^:]+$/.test(each) && utf8(each).length <= IDENTITY_BYTES_MAX);
+    if (named.length === 0 || !named.every(isValid)) return null;
+    const permissions = entry.permissions & ALL_PERMISSIONS;
+    for (const identity of named) entries.set(`${permissions} ${identity}`, { permissions, identity });
+  }
+  return entries.size === 0 || entries.size > ACL_ENTRIES_MAX ? null : [...entries.values()];
+}
+
+/** Gateways enforce access control lists, but the ledger shows them and the data to all. */
+const PUBLIC_ACL: Fault = {
+  code: 'ACL_IS_PUBLIC',
+  message:
+    'a client was refused, as no ACL hides data from other members, and they would see the digest of its password',
+  hint: 'use ACLs that let world:anyone read, and name nobody else; or accept that with --allow-public-acls',
+};
+
+const hidesData = (acl: readonly AclEntry[]): boolean =>
+  !acl.some(({ identity, permissions }) => identity === ANYONE && (permissions & PERMISSIONS.read) !== 0);
+
+const hasDigest = (acl: readonly AclEntry[]): boolean => acl.some(({ identity }) => identity !== ANYONE);
+
 function stepOf(write: Write, identities: readonly string[]): TreeStep | ErrorName {
   const { path } = write;
   const acl = 'acl' in write ? aclOf(write.acl, identities) : [];
@@ -57,7 +94,7 @@ function stepOf(write: Write, identities: readonly string[]): TreeStep | ErrorNa
   return { type: write.op, path, version };
 }
 
-/** What must not even be recorded as a declined request ends here. */
+/** Refuses what must not reach the ledger, which records declined requests too. */
 function checkedStep(backend: Backend, write: Write, identities: readonly string[]): TreeStep | ErrorName {
   const { namespace, options, onFault } = backend;
   const step = stepOf(write, identities);

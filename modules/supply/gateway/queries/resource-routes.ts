@@ -89,7 +89,7 @@ export function resourceRoutes({ repository, catalogue, pages, createEvent }: Re
       path: '/',
       GET: {
         xml: true,
-        answer: ({ wantsXml }) => (wantsXml ? { status: 200, text: collectionXml(TOP_LEVEL) } : collection(TOP_LEVEL)),
+        answer: ({ wantsXml }) => (wantsXml ? { text: collectionXml(TOP_LEVEL) } : collection(TOP_LEVEL)),
       },
     },
     { path: '/events', GET: events(() => 'events'), POST: createEvent },
