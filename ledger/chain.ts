@@ -69,9 +69,11 @@ export interface Chain {
   adopt(head: BlockId, final: Height): readonly FinalBlock[];
 }
 
+type Candidates = Map<BlockId, Candidate>;
+
 /** Creates a chain that starts at a final state. */
 export function createChain(rules: Rules, start: BlockState): Chain {
-  const candidates = new Map<BlockId, Candidate>();
+  const candidates: Candidates = new Map();
   let head = start;
   let final = start;
 
@@ -83,31 +85,9 @@ export function createChain(rules: Rules, start: BlockState): Chain {
     { receipts, changes, undo, inputs, failures }: ExecutionResult,
   ): Candidate {
     const candidate = { block, state, receipts, changes, undo, inputs, failures };
-    if (candidates.size >= CANDIDATES_MAX) evict(block.header.parent);
+    if (candidates.size >= CANDIDATES_MAX) evict(candidates, head, block.header.parent);
     candidates.set(block.id, candidate);
     return candidate;
-  }
-
-  /**
-   * Evicts the oldest candidate without children, except the head and the parent of the next candidate. It can be
-   * executed again. A candidate whose ancestors were evicted could not be adopted.
-   */
-  function evict(nextParent: BlockId): void {
-    const kept = new Set([head.id, nextParent]);
-    for (const { block } of candidates.values()) kept.add(block.header.parent);
-    for (const id of candidates.keys()) if (!kept.has(id)) return void candidates.delete(id);
-  }
-
-  /** Returns the candidates from the final block, exclusive, to `id`, in order of height. */
-  function branch(id: BlockId): Candidate[] {
-    const blocks: Candidate[] = [];
-    for (let at = id; at !== final.id;) {
-      const candidate = candidates.get(at);
-      assert(candidate, 'branch does not descend from the final block');
-      blocks.push(candidate);
-      at = candidate.block.header.parent;
-    }
-    return blocks.reverse();
   }
 
   function finalise(candidate: Candidate): FinalBlock {
@@ -115,15 +95,6 @@ export function createChain(rules: Rules, start: BlockState): Chain {
     finaliseDedupWindow(final.dedupWindow, rules.limits.windowMs);
     const { block, receipts, changes, undo, inputs, failures } = candidate;
     return { block, receipts, changes, undo, inputs, failures };
-  }
-
-  /** Removes the candidates that do not descend from the final block. */
-  function prune(): void {
-    const connected = new Set([final.id]);
-    for (const [id, { block }] of candidates) {
-      if (block.header.height > final.header.height && connected.has(block.header.parent)) connected.add(id);
-      else candidates.delete(id);
-    }
   }
 
   /**
@@ -167,13 +138,13 @@ export function createChain(rules: Rules, start: BlockState): Chain {
     },
     stateOf,
     candidate: id => candidates.get(id) ?? null,
-    blocksAboveFinal: () => branch(head.id),
+    blocksAboveFinal: () => branch(candidates, final, head.id),
     validate: block => runToCompletion(validateInSteps(block)),
     validateInSteps,
     build: (source, request) => runToCompletion(buildInSteps(source, request)),
     buildInSteps,
     adopt(id, height) {
-      const path = branch(id);
+      const path = branch(candidates, final, id);
       const state = stateOf(id);
       assert(
         state !== null && height >= final.header.height && height <= state.header.height,
@@ -181,10 +152,42 @@ export function createChain(rules: Rules, start: BlockState): Chain {
       );
       head = state;
       const finalised = path.filter(executed => executed.block.header.height <= height).map(finalise);
-      if (finalised.length > 0) prune();
+      if (finalised.length > 0) prune(candidates, final);
       return finalised;
     },
   };
+}
+
+/**
+ * Evicts the oldest candidate without children, except the head and the parent of the next candidate. It can be
+ * executed again. A candidate whose ancestors were evicted could not be adopted.
+ */
+function evict(candidates: Candidates, head: BlockState, nextParent: BlockId): void {
+  const kept = new Set([head.id, nextParent]);
+  for (const { block } of candidates.values()) kept.add(block.header.parent);
+  const oldest = candidates.keys().find(id => !kept.has(id));
+  if (oldest !== undefined) candidates.delete(oldest);
+}
+
+/** Returns the candidates from the final block, exclusive, to `id`, in order of height. */
+function branch(candidates: Candidates, final: BlockState, id: BlockId): Candidate[] {
+  const blocks: Candidate[] = [];
+  for (let at = id; at !== final.id;) {
+    const candidate = candidates.get(at);
+    assert(candidate, 'branch does not descend from the final block');
+    blocks.push(candidate);
+    at = candidate.block.header.parent;
+  }
+  return blocks.reverse();
+}
+
+/** Removes the candidates that do not descend from the final block. */
+function prune(candidates: Candidates, final: BlockState): void {
+  const connected = new Set([final.id]);
+  for (const [id, { block }] of candidates) {
+    if (block.header.height > final.header.height && connected.has(block.header.parent)) connected.add(id);
+    else candidates.delete(id);
+  }
 }
 
 /**

@@ -4,7 +4,7 @@
  * within the window expires before its id is forgotten. The ids of transactions that are valid for longer are kept in
  * state (`offline-transactions.ts`).
  */
-import { type ChunkStore, createRecordedIds, type RecordedIds } from './recorded-ids.ts';
+import { type ChunkStore, RecordedIds } from './recorded-ids.ts';
 import { assert } from './types/assert.ts';
 import type { Millis, TransactionId } from './types/ids.ts';
 
@@ -31,7 +31,7 @@ export interface BlockTransactionIds {
 
 /** Creates the window at a final block from the blocks in it, oldest first, including the final one. */
 export function createDedupWindow(blocks: Iterable<BlockTransactionIds>, store?: ChunkStore): DedupWindow {
-  const base = createRecordedIds(store);
+  const base = new RecordedIds(store);
   for (const block of blocks) for (const id of block.ids) base.add(id, block.time);
   return { time: 0, ids: NONE, parent: null, base };
 }

@@ -21,17 +21,6 @@
 import { assert } from './types/assert.ts';
 import type { Millis, TransactionId } from './types/ids.ts';
 
-/** Transaction ids and the time at which they were recorded, in order of recording. */
-export interface RecordedIds {
-  readonly size: number;
-  /** Returns undefined if the id is not held. */
-  get(id: TransactionId): Millis | undefined;
-  /** Adds an id that is not held. `time` must not be earlier than that of the previous call. */
-  add(id: TransactionId, time: Millis): void;
-  /** Forgets the ids that were recorded before `time`. */
-  forgetBefore(time: Millis): void;
-}
-
 /** A full part of the log, with ID_WORDS words for each id. */
 export interface Chunk {
   /** Throws a FaultError if its storage fails. */
@@ -83,37 +72,83 @@ const PROBES_MAX = 512;
 export const SAME_TAGS_MAX = 4;
 const NOT_FOUND = -1;
 
-/** Creates an empty set. `chunkIds`, a power of two, is the number of ids in a chunk. */
-export function createRecordedIds(store = keepInMemory, chunkIds = CHUNK_IDS): RecordedIds {
-  const chunkBits = Math.log2(chunkIds);
-  assert(Number.isInteger(chunkBits), 'chunk size is not a power of two');
-  const chunks: Chunk[] = [];
+/** Transaction ids and the time at which they were recorded, in order of recording. */
+export class RecordedIds {
+  readonly #store: ChunkStore;
+  readonly #chunkIds: number;
+  readonly #chunkBits: number;
+  readonly #chunks: Chunk[] = [];
   /** The part of the log after the full chunks. */
-  let tail = new Int32Array(chunkIds * ID_WORDS);
-  const runs: Run[] = [];
+  #tail: Int32Array;
+  readonly #runs: Run[] = [];
   /** Positions in the log: of the first id in the first chunk, of the oldest id held, and after the newest. */
-  let base = 0;
-  let oldest = 0;
-  let end = 0;
-  let index = indexFrom(0, chunkIds * INDEX_CHUNKS_MIN);
-  /** The old index, while its entries are being moved: those from `moveNext` to `moveEnd`. */
-  let oldIndex: Index | null = null;
-  let moveNext = 0;
-  let moveEnd = 0;
+  #base = 0;
+  #oldest = 0;
+  #end = 0;
+  #index: Index;
+  /** The old index, while its entries are being moved: those from `#moveNext` to `#moveEnd`. */
+  #oldIndex: Index | null = null;
+  #moveNext = 0;
+  #moveEnd = 0;
 
-  const chunkAt = (position: number): Int32Array => chunks.at((position - base) >>> chunkBits)?.read() ?? tail;
-  const offsetInChunk = (position: number): number => (position - base) & (chunkIds - 1);
+  /** `chunkIds`, a power of two, is the number of ids in a chunk. */
+  constructor(store: ChunkStore = keepInMemory, chunkIds: number = CHUNK_IDS) {
+    this.#store = store;
+    this.#chunkIds = chunkIds;
+    this.#chunkBits = Math.log2(chunkIds);
+    assert(Number.isInteger(this.#chunkBits), 'chunk size is not a power of two');
+    this.#tail = new Int32Array(chunkIds * ID_WORDS);
+    this.#index = indexFrom(0, chunkIds * INDEX_CHUNKS_MIN);
+  }
 
-  function matches(position: number, id: TransactionId, firstWord: number): boolean {
-    if (position < oldest) return false;
-    const words = chunkAt(position);
-    const at = offsetInChunk(position) * ID_WORDS;
+  get size(): number {
+    return this.#end - this.#oldest;
+  }
+
+  /** Returns undefined if the id is not held. */
+  get(id: TransactionId): Millis | undefined {
+    const position = this.#findPosition(id, wordOf(id, 0), wordOf(id, 1));
+    return position === NOT_FOUND ? undefined : this.#timeAt(position);
+  }
+
+  /** Adds an id that is not held. `time` must not be earlier than that of the previous call. */
+  add(id: TransactionId, time: Millis): void {
+    assert(id.length === ID_DIGITS, 'not an id');
+    this.#makeRoom();
+    if (this.#runs.at(-1)?.time !== time) this.#runs.push({ start: this.#end, time });
+    this.#append(id);
+  }
+
+  /** Forgets the ids that were recorded before `time`. */
+  forgetBefore(time: Millis): void {
+    while (this.#runs.length > 0 && this.#runs[0]!.time < time) {
+      this.#runs.shift();
+      this.#oldest = this.#runs[0]?.start ?? this.#end;
+    }
+    while (this.#oldest - this.#base >= this.#chunkIds) {
+      this.#chunks.shift()!.free();
+      this.#base += this.#chunkIds;
+    }
+  }
+
+  #chunkAt(position: number): Int32Array {
+    return this.#chunks.at((position - this.#base) >>> this.#chunkBits)?.read() ?? this.#tail;
+  }
+
+  #offsetInChunk(position: number): number {
+    return (position - this.#base) & (this.#chunkIds - 1);
+  }
+
+  #matches(position: number, id: TransactionId, firstWord: number): boolean {
+    if (position < this.#oldest) return false;
+    const words = this.#chunkAt(position);
+    const at = this.#offsetInChunk(position) * ID_WORDS;
     if (words[at] !== firstWord) return false;
     for (let i = 1; i < ID_WORDS; i++) if (words[at + i] !== wordOf(id, i)) return false;
     return true;
   }
 
-  function findInIndex(at: Index, id: TransactionId, firstWord: number, secondWord: number): number {
+  #findInIndex(at: Index, id: TransactionId, firstWord: number, secondWord: number): number {
     const { start, slots, positionBits } = at;
     const tag = tagOf(firstWord, positionBits);
     const mask = (1 << positionBits) - 1;
@@ -123,91 +158,67 @@ export function createRecordedIds(store = keepInMemory, chunkIds = CHUNK_IDS): R
       if (slot === 0) return NOT_FOUND;
       if (slot >>> positionBits === tag) {
         const position = start + (slot & mask);
-        if (matches(position, id, firstWord)) return position;
+        if (this.#matches(position, id, firstWord)) return position;
         sameTags++;
       }
       if (++probe === slots.length) probe = 0;
     }
     const position = at.overflow.get(id.slice(0, STORED_DIGITS));
-    return position === undefined || position < oldest ? NOT_FOUND : position;
+    return position === undefined || position < this.#oldest ? NOT_FOUND : position;
   }
 
-  function findPosition(id: TransactionId, firstWord: number, secondWord: number): number {
-    const position = findInIndex(index, id, firstWord, secondWord);
-    return position === NOT_FOUND && oldIndex !== null ? findInIndex(oldIndex, id, firstWord, secondWord) : position;
+  #findPosition(id: TransactionId, firstWord: number, secondWord: number): number {
+    const position = this.#findInIndex(this.#index, id, firstWord, secondWord);
+    if (position !== NOT_FOUND || this.#oldIndex === null) return position;
+    return this.#findInIndex(this.#oldIndex, id, firstWord, secondWord);
   }
 
-  function append(id: TransactionId): void {
-    const at = offsetInChunk(end) * ID_WORDS;
-    for (let i = 0; i < ID_WORDS; i++) tail[at + i] = wordOf(id, i);
-    assert(findPosition(id, tail[at]!, tail[at + 1]!) === NOT_FOUND, 'an id is recorded twice within the window');
-    addToIndex(end++);
-    if (offsetInChunk(end) > 0) return;
-    chunks.push(store(tail));
-    tail = new Int32Array(tail.length);
+  #append(id: TransactionId): void {
+    const at = this.#offsetInChunk(this.#end) * ID_WORDS;
+    for (let i = 0; i < ID_WORDS; i++) this.#tail[at + i] = wordOf(id, i);
+    const known = this.#findPosition(id, this.#tail[at]!, this.#tail[at + 1]!);
+    assert(known === NOT_FOUND, 'an id is recorded twice within the window');
+    this.#addToIndex(this.#end++);
+    if (this.#offsetInChunk(this.#end) > 0) return;
+    this.#chunks.push(this.#store(this.#tail));
+    this.#tail = new Int32Array(this.#tail.length);
   }
 
-  function timeAt(position: number): Millis {
+  #timeAt(position: number): Millis {
     let low = 0;
-    for (let high = runs.length; high - low > 1;) {
+    for (let high = this.#runs.length; high - low > 1;) {
       const middle = (low + high) >>> 1;
-      if (runs[middle]!.start <= position) low = middle;
+      if (this.#runs[middle]!.start <= position) low = middle;
       else high = middle;
     }
-    return runs[low]!.time;
+    return this.#runs[low]!.time;
   }
 
-  /** Adds the id at `position` to `index`. */
-  function addToIndex(position: number): void {
-    const words = chunkAt(position);
-    const at = offsetInChunk(position) * ID_WORDS;
-    const { start, slots, positionBits, overflow } = index;
+  /** Adds the id at `position` to `#index`. */
+  #addToIndex(position: number): void {
+    const words = this.#chunkAt(position);
+    const at = this.#offsetInChunk(position) * ID_WORDS;
+    const { start, slots, positionBits, overflow } = this.#index;
     const tag = tagOf(words[at]!, positionBits);
-    const free = freeSlot(index, tag, words[at + 1]!);
+    const free = freeSlot(this.#index, tag, words[at + 1]!);
     if (free === NOT_FOUND) overflow.set(storedPart(words, at), position);
     else slots[free] = (tag << positionBits) | (position - start);
   }
 
-  function makeRoom(): void {
-    if (end - index.start === index.capacity) {
-      assert(oldIndex === null, 'the new index is full before all entries of the old one are moved');
-      oldIndex = index;
-      moveNext = oldest;
-      moveEnd = end;
-      const held = end - oldest;
-      index = indexFrom(oldest, Math.max(chunkIds * INDEX_CHUNKS_MIN, held + Math.ceil(held / 2)));
+  #makeRoom(): void {
+    if (this.#end - this.#index.start === this.#index.capacity) {
+      assert(this.#oldIndex === null, 'the new index is full before all entries of the old one are moved');
+      this.#oldIndex = this.#index;
+      this.#moveNext = this.#oldest;
+      this.#moveEnd = this.#end;
+      const held = this.#end - this.#oldest;
+      this.#index = indexFrom(this.#oldest, Math.max(this.#chunkIds * INDEX_CHUNKS_MIN, held + Math.ceil(held / 2)));
     }
-    if (oldIndex === null) return;
-    moveNext = Math.max(moveNext, oldest);
-    for (let i = 0; i < MOVES_PER_ADD && moveNext < moveEnd; i++) addToIndex(moveNext++);
-    if (moveNext >= moveEnd) oldIndex = null;
+    if (this.#oldIndex === null) return;
+    this.#moveNext = Math.max(this.#moveNext, this.#oldest);
+    for (let i = 0; i < MOVES_PER_ADD && this.#moveNext < this.#moveEnd; i++) this.#addToIndex(this.#moveNext++);
+    if (this.#moveNext >= this.#moveEnd) this.#oldIndex = null;
   }
-
-  return {
-    get size() {
-      return end - oldest;
-    },
-    get(id) {
-      const position = findPosition(id, wordOf(id, 0), wordOf(id, 1));
-      return position === NOT_FOUND ? undefined : timeAt(position);
-    },
-    add(id, time) {
-      assert(id.length === ID_DIGITS, 'not an id');
-      makeRoom();
-      if (runs.at(-1)?.time !== time) runs.push({ start: end, time });
-      append(id);
-    },
-    forgetBefore(time) {
-      while (runs.length > 0 && runs[0]!.time < time) {
-        runs.shift();
-        oldest = runs[0]?.start ?? end;
-      }
-      while (oldest - base >= chunkIds) {
-        chunks.shift()!.free();
-        base += chunkIds;
-      }
-    },
-  };
 }
 
 const indexFrom = (start: number, capacity: number): Index => ({

@@ -142,10 +142,12 @@ const NO_RIVALS: readonly Waiting[] = [];
 
 const errorOf = <E>(result: Result<unknown, E>): E | null => (result.ok ? null : result.error);
 
-export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMITS): Mempool {
-  const pool = new PoolContents(limits);
+type Admission = Pick<Mempool, 'capacityRefusal' | 'admit' | 'admitUnverified' | 'isSigned'>;
+
+/** Decides what may enter the pool. */
+function createAdmission(rules: Rules, limits: MempoolLimits, pool: PoolContents): Admission {
   const { all } = pool;
-  const { total, bySender, byMember, queueOf } = pool.queues;
+  const { total, queueOf } = pool.queues;
 
   const mustHold = (context: AdmissionContext, transaction: IdentifiedTransaction): boolean =>
     !checkDependency(rules, context, transaction).ok;
@@ -192,6 +194,35 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
   }
 
   return {
+    capacityRefusal(context, transaction) {
+      const queue = queueOf(context, transaction);
+      const refusal = capacityRefusalOf(queue, transaction, mustHold(context, transaction));
+      return refusal === null || all.has(transaction.id) ? null : refusal;
+    },
+    isSigned: (context, id) => isSigned(context, all.get(id)),
+    admit(now, context, transaction, checkedIn) {
+      const waiting = all.get(transaction.id);
+      if (waiting === undefined) return insert(now, context, transaction, true, checkedIn);
+      if (waiting.transaction.signaturesHash === transaction.signaturesHash) {
+        if (waiting.isVerified) return alreadyWaiting(transaction.id);
+        waiting.isVerified = true;
+        return ok(null);
+      }
+      if (isSigned(context, waiting)) return alreadyWaiting(transaction.id);
+      pool.drop(transaction.id);
+      return insert(now, context, transaction, true, checkedIn);
+    },
+    admitUnverified: (now, context, transaction, checkedIn) =>
+      all.has(transaction.id) ? alreadyWaiting(transaction.id) : insert(now, context, transaction, false, checkedIn),
+  };
+}
+
+export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMITS): Mempool {
+  const pool = new PoolContents(limits);
+  const { all } = pool;
+  const { total, bySender, byMember } = pool.queues;
+  const { capacityRefusal, admit, admitUnverified, isSigned } = createAdmission(rules, limits, pool);
+  return {
     get transactions() {
       return all.size;
     },
@@ -208,11 +239,10 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       return total.bytes;
     },
     isFull: bytes => isOver(total, bytes, false, limits.transactionsMax, limits.bytesMax),
-    capacityRefusal(context, transaction) {
-      const queue = queueOf(context, transaction);
-      const refusal = capacityRefusalOf(queue, transaction, mustHold(context, transaction));
-      return refusal === null || all.has(transaction.id) ? null : refusal;
-    },
+    capacityRefusal,
+    admit,
+    admitUnverified,
+    isSigned,
     has: id => all.has(id),
     droppedForBudgetOf(id) {
       for (const [member, { dropped }] of pool.stopped) if (dropped.has(id)) return member;
@@ -232,26 +262,11 @@ export function createMempool(rules: Rules, limits: MempoolLimits = MEMPOOL_LIMI
       const waiting = countedCost(byMember.get(member) ?? NO_LOAD);
       return max / (byMember.size + (waiting === 0 ? 1 : 0)) - waiting;
     },
-    isSigned: (context, id) => isSigned(context, all.get(id)),
     hasVerified({ id, signaturesHash }) {
       const waiting = all.get(id);
       return waiting?.isVerified === true && waiting.transaction.signaturesHash === signaturesHash;
     },
     get: id => all.get(id)?.transaction ?? null,
-    admit(now, context, transaction, checkedIn) {
-      const waiting = all.get(transaction.id);
-      if (waiting === undefined) return insert(now, context, transaction, true, checkedIn);
-      if (waiting.transaction.signaturesHash === transaction.signaturesHash) {
-        if (waiting.isVerified) return alreadyWaiting(transaction.id);
-        waiting.isVerified = true;
-        return ok(null);
-      }
-      if (isSigned(context, waiting)) return alreadyWaiting(transaction.id);
-      pool.drop(transaction.id);
-      return insert(now, context, transaction, true, checkedIn);
-    },
-    admitUnverified: (now, context, transaction, checkedIn) =>
-      all.has(transaction.id) ? alreadyWaiting(transaction.id) : insert(now, context, transaction, false, checkedIn),
     applySignatureVerdict({ id, signaturesHash }, isValid) {
       const waiting = all.get(id);
       if (waiting === undefined || waiting.isVerified || waiting.transaction.signaturesHash !== signaturesHash) return;

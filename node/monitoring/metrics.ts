@@ -56,39 +56,23 @@ function bounded(): (value: string) => string {
 const processRegistry = new Registry();
 collectDefaultMetrics({ register: processRegistry });
 
-/** `parts` is called at each scrape, so it may refer to parts that are created later. */
-export function createMetrics(parts: () => MeasuredParts): Metrics {
-  const registry = new Registry();
+function configOf(registry: Registry, name: MetricName) {
+  const { help, labels = [] } = METRICS[name];
+  return { name, help, labelNames: labels, registers: [registry] };
+}
 
-  function configOf(name: MetricName) {
-    const { help, labels = [] } = METRICS[name];
-    return { name, help, labelNames: labels, registers: [registry] };
-  }
-
-  /** Known values of the label begin at 0: Prometheus sees no increase in a series that begins above it. */
-  function counter(name: MetricName): Counter {
-    const { labels = [], values = [] } = METRICS[name];
-    const created = new Counter(configOf(name));
-    for (const value of values) created.inc({ [labels[0]!]: value }, 0);
-    return created;
-  }
-
-  const histogram = (name: MetricName): Histogram =>
-    new Histogram({ ...configOf(name), buckets: [...(METRICS[name].buckets ?? SECONDS)] });
-
+/** Registers the metrics that are read from `parts` at each scrape. */
+function registerReadMetrics(registry: Registry, parts: () => MeasuredParts): void {
   new Gauge({
-    ...configOf('quorate_node_unready'),
+    ...configOf(registry, 'quorate_node_unready'),
     collect() {
-      const present = new Set<string>(
-        parts()
-          .unreadyReasons()
-          .map(reason => reason.code),
-      );
-      for (const code of Object.keys(UNREADY_CODES)) this.set({ code }, Number(present.has(code)));
+      const reasons = parts().unreadyReasons();
+      for (const code of Object.keys(UNREADY_CODES))
+        this.set({ code }, Number(reasons.some(each => each.code === code)));
     },
   });
   new Gauge({
-    ...configOf('quorate_membership_nodes'),
+    ...configOf(registry, 'quorate_membership_nodes'),
     collect() {
       this.reset();
       for (const { member, name, state } of parts().agreement.membership.members()) this.inc({ member, name, state });
@@ -99,23 +83,40 @@ export function createMetrics(parts: () => MeasuredParts): Metrics {
     if (read === undefined) continue;
     if (type === 'gauge')
       new Gauge({
-        ...configOf(name),
+        ...configOf(registry, name),
         collect() {
           this.set(read(parts()));
         },
       });
     else
       new Counter({
-        ...configOf(name),
+        ...configOf(registry, name),
         collect() {
           this.reset();
           this.inc(read(parts()));
         },
       });
   }
+}
 
-  const usedBytes = new Gauge(configOf('quorate_budget_used_bytes'));
-  const usedRatio = new Gauge(configOf('quorate_budget_used_ratio'));
+/** `parts` is called at each scrape, so it may refer to parts that are created later. */
+export function createMetrics(parts: () => MeasuredParts): Metrics {
+  const registry = new Registry();
+  registerReadMetrics(registry, parts);
+
+  /** Known values of the label begin at 0: Prometheus sees no increase in a series that begins above it. */
+  function counter(name: MetricName): Counter {
+    const { labels = [], values = [] } = METRICS[name];
+    const created = new Counter(configOf(registry, name));
+    for (const value of values) created.inc({ [labels[0]!]: value }, 0);
+    return created;
+  }
+
+  const histogram = (name: MetricName): Histogram =>
+    new Histogram({ ...configOf(registry, name), buckets: [...(METRICS[name].buckets ?? SECONDS)] });
+
+  const usedBytes = new Gauge(configOf(registry, 'quorate_budget_used_bytes'));
+  const usedRatio = new Gauge(configOf(registry, 'quorate_budget_used_ratio'));
   const readBudgets = createBudgetWatch();
 
   async function text(): Promise<string> {

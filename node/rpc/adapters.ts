@@ -59,18 +59,8 @@ export interface ChainPorts {
 /** The memory of an id as a string in an array. */
 const ID_TEXT_BYTES = 88;
 
-export function chainReader({
-  chain,
-  store,
-  agreement,
-  inForce,
-  genesis,
-  genesisId,
-  waiters,
-  scheduler,
-  now,
-  outcomeOf,
-}: ChainPorts): ChainReader {
+export function chainReader(ports: ChainPorts): ChainReader {
+  const { chain, store, agreement, inForce, genesis, genesisId, waiters, scheduler, now, outcomeOf } = ports;
   const { own } = genesis.consensus;
   const idsAt = recentValues(
     height => {
@@ -142,25 +132,20 @@ export function chainReader({
     lazyTransactions: height => store.lazyTransactions(height),
     transactionsAt: (height, indexes, waiter) =>
       scheduler.runStep('call', () => (waiter.signal?.aborted ? [] : recordedAt(store, height, indexes)), waiter),
-    included(id) {
-      for (const { block, receipts } of chain.blocksAboveFinal()) {
-        const index = block.transactions.findIndex(transaction => transaction.id === id);
-        if (index < 0) continue;
-        const { height, time } = block.header;
-        const depth = chain.head.header.height - height;
-        return {
-          transaction: block.transactions[index]!,
-          receipt: receipts[index]!,
-          height,
-          index,
-          block: block.id,
-          time,
-          depth,
-        };
-      }
-      return null;
-    },
+    included: id => includedIn(chain, id),
   };
+}
+
+function includedIn(chain: Chain, id: TransactionId): ReturnType<ChainReader['included']> {
+  for (const { block, receipts } of chain.blocksAboveFinal()) {
+    const index = block.transactions.findIndex(transaction => transaction.id === id);
+    if (index < 0) continue;
+    const { height, time } = block.header;
+    const transaction = block.transactions[index]!;
+    const depth = chain.head.header.height - height;
+    return { transaction, receipt: receipts[index]!, height, index, block: block.id, time, depth };
+  }
+  return null;
 }
 
 function recordedAt(store: Store, height: Height, indexes: readonly number[]): readonly RecordedTransaction[] {

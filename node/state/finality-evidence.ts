@@ -26,6 +26,7 @@ import type { StateVersions } from './state-versions.ts';
 const SETS_PAGE = 100;
 /** Cached leaves of the history tree. */
 const LEAVES_KEPT = 4_096;
+
 export interface EvidencePorts {
   readonly genesis: Genesis;
   readonly versions: StateVersions;
@@ -33,11 +34,11 @@ export interface EvidencePorts {
   readonly scheduler: Scheduler;
 }
 
-/** Returns a function that collects the evidence of a block's finality, for heights from 1 on. */
-export function certifiedEvidence(
-  { genesis, versions, store, scheduler }: EvidencePorts,
-  rule: CertificateRule,
-): (height: Height, waiter?: Waiter) => Promise<Result<FinalityEvidence, Fault>> {
+/** Returns a function that prepares the paths from earlier blocks to the one at `height` in the history tree. */
+function createAncestry({
+  store,
+  scheduler,
+}: EvidencePorts): (height: Height, waiter?: Waiter) => Promise<FinalityEvidence['ancestry']> {
   /** By height. Proofs of consecutive set changes need the same leaves. */
   const leaves = new Map<Height, Hash>();
   function leafAt(height: Height): Hash {
@@ -50,19 +51,25 @@ export function certifiedEvidence(
   }
   const nodes = completeNodes(leafAt, store.blockHistory.node);
 
-  /**
-   * Saves the nodes that the store has yet to catch up on, which takes ten seconds for a million blocks if the node
-   * is idle. A proof would hash them in one step.
-   */
-  async function saveNodesBelow(height: Height, waiter?: Waiter): Promise<void> {
-    // They are computed from the headers in the database.
+  return async (height, waiter) => {
+    // The store may have yet to save the upper nodes, which takes ten seconds for a million blocks if the node is idle.
+    // A proof would hash them in one step. They are computed from the headers in the database, hence the flush.
     if (!store.blockHistory.hasNodesBelow(height)) await store.flush();
     const slices = scheduler.slicesOf('call');
     while (!store.blockHistory.hasNodesBelow(height))
       if (slices.shouldYield()) await slices.nextSlice(waiter);
       else await store.blockHistory.saveNextNodes();
-  }
+    return at => inclusionOf(at, height, nodes).path;
+  };
+}
 
+/** Returns a function that collects the evidence of a block's finality, for heights from 1 on. */
+export function certifiedEvidence(
+  ports: EvidencePorts,
+  rule: CertificateRule,
+): (height: Height, waiter?: Waiter) => Promise<Result<FinalityEvidence, Fault>> {
+  const { genesis, versions, store, scheduler } = ports;
+  const ancestryOf = createAncestry(ports);
   const validators = toValidatorSet(genesis.validators);
   /**
    * Changes of the validator set: all above the snapshot from which the node started, and below it those whose
@@ -134,16 +141,11 @@ export function certifiedEvidence(
       return err(fault('NOT_FOUND', `block ${height} has no certificate, so nothing can be proven with it`));
     if (height > listedHeight) await listChanges();
     const path = isUnsigned(target.certificate) ? [] : await findPath(target, waiter);
-    if (path === null)
-      return err(
-        fault(
-          'RESPONSE_TOO_LARGE',
-          `a proof of block ${height} would hold more than ${SET_CHANGES_MAX} validator sets`,
-          { hint: 'ask for an earlier block' },
-        ),
-      );
-    await saveNodesBelow(height, waiter);
-    const ancestry = (at: Height) => inclusionOf(at, height, nodes).path;
+    if (path === null) {
+      const message = `a proof of block ${height} would hold more than ${SET_CHANGES_MAX} validator sets`;
+      return err(fault('RESPONSE_TOO_LARGE', message, { hint: 'ask for an earlier block' }));
+    }
+    const ancestry = await ancestryOf(height, waiter);
     return ok({ engine: genesis.consensus.engine, rule, validators, origin, ancestry, changes: path, target });
   };
 }

@@ -83,6 +83,15 @@ function* groupsOf(parts: readonly Map<string, Bytes | null>[]): Generator<State
   yield group;
 }
 
+function evict(rebuilt: Map<Height, Rebuilt>, bytesMax: number): void {
+  let bytes = rebuilt.values().reduce((sum, each) => sum + each.bytes, 0);
+  for (const [height, first] of rebuilt) {
+    if (rebuilt.size <= REBUILT_MAX && bytes <= bytesMax) return;
+    rebuilt.delete(height);
+    bytes -= first.bytes;
+  }
+}
+
 /** `bytesMax` limits the memory of one rebuilt state, and of all that are cached. */
 export function stateVersions(
   chain: Chain,
@@ -101,15 +110,6 @@ export function stateVersions(
 
   /** Gives up `height`, and the first half of the states up to `above`: a client then needs few attempts. */
   const giveUpHalf = (height: Height, above: Height): null => giveUpBefore(Math.ceil((height + above) / 2));
-
-  function evict(): void {
-    let bytes = rebuilt.values().reduce((sum, each) => sum + each.bytes, 0);
-    for (const [height, first] of rebuilt) {
-      if (rebuilt.size <= REBUILT_MAX && bytes <= bytesMax) return;
-      rebuilt.delete(height);
-      bytes -= first.bytes;
-    }
-  }
 
   /**
    * Returns the values at `height` of the keys that the blocks up to `above` changed, by part of the tree; null if they
@@ -155,7 +155,7 @@ export function stateVersions(
       yield;
     }
     rebuilt.set(height, { tree, bytes });
-    evict();
+    evict(rebuilt, bytesMax);
     return tree;
   }
 
@@ -181,7 +181,7 @@ export function stateVersions(
       if (rebuilt.size === 0) return;
       const bytes = bytesOf(replaced);
       for (const each of rebuilt.values()) each.bytes += bytes;
-      evict();
+      evict(rebuilt, bytesMax);
     },
   };
   return versions;

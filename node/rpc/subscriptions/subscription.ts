@@ -78,7 +78,7 @@ export function subscriptionApi(
     methods: [subscribe(shared, { state, services }, modules, ledgerModules), unsubscribe()],
     feedOf(topic, frame) {
       const from = { height: chain.finalHeight + 1, index: 0 };
-      return (id, to) => runSubscription(shared, { id, topic, filter: {}, concernFilter: null, from, frame }, to);
+      return (id, to) => new Sender(shared, { id, topic, filter: {}, concernFilter: null, from, frame }, to).run();
     },
   };
 }
@@ -140,7 +140,7 @@ function subscribe(
       // All headers are stored, even if this node started from a snapshot.
       if (topic !== TOPICS.blocks && next.height < chain.oldestHeight) return err(noBlock(next.height, chain));
       const subscription = subscriptions.add((id, to) =>
-        runSubscription(shared, { id, topic, filter, concernFilter: concerning.value, from: next }, to),
+        new Sender(shared, { id, topic, filter, concernFilter: concerning.value, from: next }, to).run(),
       );
       return subscription === null ? err(tooManySubscriptions()) : ok({ subscription, next: cursorOf(next) });
     },
@@ -241,148 +241,174 @@ interface Subscription {
 }
 
 /** Sends the items of a subscription to its subscriber until it ends. */
-async function runSubscription(
-  { chain, node, catchUp, waitWhileIdle, slices }: Shared,
-  { id, topic, filter, concernFilter, from, frame }: Subscription,
-  to: Subscriber,
-): Promise<void> {
-  const { signal, caller } = to;
-  let next = from;
-  let callsSincePause = 0;
+class Sender {
+  readonly #shared: Shared;
+  readonly #subscription: Subscription;
+  readonly #to: Subscriber;
+  #next: TransactionPosition;
+  #callsSincePause = 0;
   /** Resolves once the items of the last block are written to the connection; undefined if it had none. */
-  let written: Promise<void> | undefined;
-  let lastSentAt = performance.now();
+  #written: Promise<void> | undefined;
+  #lastSentAt = performance.now();
 
-  const notification = (content: { readonly result?: unknown; readonly ready?: false }): string => {
-    if (frame) return JSON.stringify(frame(id, content.result));
-    lastSentAt = performance.now();
-    const params = { subscription: id, next: cursorOf(next), ...content };
-    return JSON.stringify({ jsonrpc: '2.0', method: 'subscription', params });
-  };
+  constructor(shared: Shared, subscription: Subscription, to: Subscriber) {
+    this.#shared = shared;
+    this.#subscription = subscription;
+    this.#to = to;
+    this.#next = subscription.from;
+  }
 
-  /** Whether this node no longer has the next block. Headers are always kept. */
-  const isPruned = (): boolean => topic !== TOPICS.blocks && next.height < chain.oldestHeight;
+  async run(): Promise<void> {
+    await Promise.all([this.#sendItems(), this.#subscription.frame ? null : this.#sendHeartbeats()]);
+  }
 
-  const nextItems = () => topic.read(chain, next.height, next.index, filter, concernFilter);
+  async #sendItems(): Promise<void> {
+    const { chain, waitWhileIdle } = this.#shared;
+    const { signal } = this.#to;
+    // Otherwise a client could escape its debt by subscribing again.
+    await this.#pauseForDebt();
+    while (!signal.aborted) {
+      if (this.#isPruned()) return this.#to.disconnect();
+      if (this.#next.height > chain.finalHeight) await waitWhileIdle({ signal, skipBlocks: () => this.#skipBlocks() });
+      else await (this.#nextAge() === 'recent' ? this.#sendRecent() : this.#sendOld());
+    }
+  }
 
-  function chargeBlock(reads: number, bytes: number): void {
-    const calls = Math.max(1 / BLOCKS_PER_CALL, reads / READS_PER_CALL, bytes / SENT_BYTES_PER_CALL);
-    to.chargeSubscription(calls);
-    callsSincePause += calls;
+  async #sendHeartbeats(): Promise<void> {
+    const { signal } = this.#to;
+    const { node } = this.#shared;
+    while (!signal.aborted) {
+      const leftMs = this.#lastSentAt + HEARTBEAT_MS - performance.now();
+      if (leftMs > 0) await sleep(leftMs, signal);
+      else await this.#to.send(this.#notification(node.unreadyReasons().length === 0 ? {} : { ready: false }));
+    }
+  }
+
+  async #sendRecent(): Promise<void> {
+    await this.#to.runExclusive('recent', async () => {
+      // The client may have kept it waiting for long.
+      if (this.#nextAge() === 'recent') await this.#readBlocks({ caller: this.#to.caller, isBackground: true });
+      await this.#written;
+    });
+    await this.#throttle();
+  }
+
+  #sendOld(): Promise<void> {
+    const { caller, signal } = this.#to;
+    return this.#to.runExclusive('old', async () => {
+      // Other callers wait for the lane, so it must not wait behind the other work of this one.
+      const read = () => this.#readBlocks({ isBackground: true });
+      await this.#shared.catchUp({ height: this.#next.height, caller, signal, read, throttle: () => this.#throttle() });
+      await this.#written;
+    });
+  }
+
+  async #readBlocks(waiter: Waiter): Promise<void> {
+    const { chain, slices } = this.#shared;
+    for (let passed = 0; passed < TRANSACTIONS_PER_TURN && this.#callsSincePause < CALLS_BETWEEN_PAUSES;) {
+      while (slices.shouldYield()) await slices.nextSlice(waiter);
+      if (this.#to.signal.aborted || this.#isPruned()) return;
+      if (this.#subscription.topic !== TOPICS.blocks) passed += chain.receipts(this.#next.height)?.length || 1;
+      await this.#readBlock(waiter);
+      if (this.#written || this.#next.height > chain.finalHeight) return;
+    }
   }
 
   /** Sends the items of the next block, or as many as there is memory for. Does not wait for the client. */
-  async function readBlock(waiter: Waiter): Promise<void> {
-    const { height } = next;
+  async #readBlock(waiter: Waiter): Promise<void> {
+    const { slices } = this.#shared;
+    const { height } = this.#next;
     let reads = 0;
     let bytes = 0;
     let reserved = 0;
     let lastSent: Promise<void> | null = null;
     let isComplete = true;
-    for (const item of nextItems()) {
+    for (const item of this.#nextItems()) {
       if (item === undefined) {
         reads++;
         while (slices.shouldYield()) await slices.nextSlice(waiter);
-        isComplete = !signal.aborted && !isPruned();
+        isComplete = !this.#to.signal.aborted && !this.#isPruned();
         if (!isComplete) break;
         continue;
       }
       const { index, result } = item;
       if (bytes - reserved >= LARGE_BYTES) {
-        isComplete = bytes < BLOCK_PART_BYTES_MAX && to.tryReserve(bytes - reserved);
+        isComplete = bytes < BLOCK_PART_BYTES_MAX && this.#to.tryReserve(bytes - reserved);
         if (!isComplete) break;
         reserved = bytes;
       }
-      next = { height, index: index + 1 };
-      const text = notification({ result });
+      this.#next = { height, index: index + 1 };
+      const text = this.#notification({ result });
       bytes += text.length;
-      lastSent = to.send(text);
+      lastSent = this.#to.send(text);
     }
-    if (isComplete) next = { height: height + 1, index: 0 };
-    chargeBlock(reads, bytes);
-    written = lastSent?.then(() => to.release(reserved));
+    if (isComplete) this.#next = { height: height + 1, index: 0 };
+    this.#chargeBlock(reads, bytes);
+    this.#written = lastSent?.then(() => this.#to.release(reserved));
   }
 
-  async function readBlocks(waiter: Waiter): Promise<void> {
-    for (let passed = 0; passed < TRANSACTIONS_PER_TURN && callsSincePause < CALLS_BETWEEN_PAUSES;) {
-      while (slices.shouldYield()) await slices.nextSlice(waiter);
-      if (signal.aborted || isPruned()) return;
-      if (topic !== TOPICS.blocks) passed += chain.receipts(next.height)?.length || 1;
-      await readBlock(waiter);
-      if (written || next.height > chain.finalHeight) return;
-    }
-  }
-
-  async function pauseForDebt(): Promise<void> {
-    callsSincePause = 0;
-    const debtMs = to.chargeSubscription(0);
-    if (debtMs > 0) await sleep(debtMs, signal);
-  }
-
-  const throttle = async (): Promise<void> => (callsSincePause < CALLS_BETWEEN_PAUSES ? undefined : pauseForDebt());
-
-  /** Headers are small, and never count as old. */
-  const nextAge = (): BlockAge =>
-    topic === TOPICS.blocks || next.height > chain.finalHeight - RECENT_BLOCKS ? 'recent' : 'old';
-
-  async function sendRecent(): Promise<void> {
-    await to.runExclusive('recent', async () => {
-      // The client may have kept it waiting for long.
-      if (nextAge() === 'recent') await readBlocks({ caller, isBackground: true });
-      await written;
-    });
-    await throttle();
-  }
-
-  const sendOld = (): Promise<void> =>
-    to.runExclusive('old', async () => {
-      // Other callers wait for the lane, so it must not wait behind the other work of this one.
-      const read = () => readBlocks({ isBackground: true });
-      await catchUp({ height: next.height, caller, signal, read, throttle });
-      await written;
-    });
-
-  /** Reads the next block up to its first item, or the end of the slice. Returns whether neither came. */
-  function probeBlock(): boolean {
-    let reads = 0;
-    let isEmpty = true;
-    for (const item of nextItems()) {
-      isEmpty = item === undefined && !slices.shouldYield();
-      if (!isEmpty) break;
-      reads++;
-    }
-    chargeBlock(reads, 0);
-    return isEmpty;
-  }
-
-  function skipBlocks(): boolean {
-    while (next.height <= chain.finalHeight) {
-      // One that had items in the last block would mostly read this one twice.
-      if (written || callsSincePause >= CALLS_BETWEEN_PAUSES) return false;
-      if (isPruned() || nextAge() === 'old' || slices.shouldYield()) return false;
-      if (!probeBlock()) return false;
-      next = { height: next.height + 1, index: 0 };
+  #skipBlocks(): boolean {
+    const { chain, slices } = this.#shared;
+    while (this.#next.height <= chain.finalHeight) {
+      // After a match, skip the probe: the next block probably matches too, and would be read twice.
+      if (this.#written || this.#callsSincePause >= CALLS_BETWEEN_PAUSES) return false;
+      if (this.#isPruned() || this.#nextAge() === 'old' || slices.shouldYield()) return false;
+      if (!this.#probeBlock()) return false;
+      this.#next = { height: this.#next.height + 1, index: 0 };
     }
     return true;
   }
 
-  async function sendItems(): Promise<void> {
-    // Otherwise a client could escape its debt by subscribing again.
-    await pauseForDebt();
-    while (!signal.aborted) {
-      if (isPruned()) return to.disconnect();
-      if (next.height <= chain.finalHeight) await (nextAge() === 'recent' ? sendRecent() : sendOld());
-      else await waitWhileIdle({ signal, skipBlocks });
+  /** Returns whether the next block has no item. Gives up with false at the end of the slice. */
+  #probeBlock(): boolean {
+    let reads = 0;
+    let isEmpty = true;
+    for (const item of this.#nextItems()) {
+      isEmpty = item === undefined && !this.#shared.slices.shouldYield();
+      if (!isEmpty) break;
+      reads++;
     }
+    this.#chargeBlock(reads, 0);
+    return isEmpty;
   }
 
-  async function sendHeartbeats(): Promise<void> {
-    while (!signal.aborted) {
-      const leftMs = lastSentAt + HEARTBEAT_MS - performance.now();
-      if (leftMs > 0) await sleep(leftMs, signal);
-      else await to.send(notification(node.unreadyReasons().length === 0 ? {} : { ready: false }));
-    }
+  #nextItems(): ReturnType<Topic['read']> {
+    const { topic, filter, concernFilter } = this.#subscription;
+    return topic.read(this.#shared.chain, this.#next.height, this.#next.index, filter, concernFilter);
   }
 
-  await Promise.all([sendItems(), frame ? null : sendHeartbeats()]);
+  /** Whether this node no longer has the next block. Headers are always kept. */
+  #isPruned(): boolean {
+    return this.#subscription.topic !== TOPICS.blocks && this.#next.height < this.#shared.chain.oldestHeight;
+  }
+
+  /** Headers are small, and never count as old. */
+  #nextAge(): BlockAge {
+    if (this.#subscription.topic === TOPICS.blocks) return 'recent';
+    return this.#next.height > this.#shared.chain.finalHeight - RECENT_BLOCKS ? 'recent' : 'old';
+  }
+
+  #notification(content: { readonly result?: unknown; readonly ready?: false }): string {
+    const { id, frame } = this.#subscription;
+    if (frame) return JSON.stringify(frame(id, content.result));
+    this.#lastSentAt = performance.now();
+    const params = { subscription: id, next: cursorOf(this.#next), ...content };
+    return JSON.stringify({ jsonrpc: '2.0', method: 'subscription', params });
+  }
+
+  #chargeBlock(reads: number, bytes: number): void {
+    const calls = Math.max(1 / BLOCKS_PER_CALL, reads / READS_PER_CALL, bytes / SENT_BYTES_PER_CALL);
+    this.#to.chargeSubscription(calls);
+    this.#callsSincePause += calls;
+  }
+
+  async #throttle(): Promise<void> {
+    if (this.#callsSincePause >= CALLS_BETWEEN_PAUSES) await this.#pauseForDebt();
+  }
+
+  async #pauseForDebt(): Promise<void> {
+    this.#callsSincePause = 0;
+    const debtMs = this.#to.chargeSubscription(0);
+    if (debtMs > 0) await sleep(debtMs, this.#to.signal);
+  }
 }

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sha256 } from '#crypto';
 import { createDedupWindow, extendDedupWindow, finaliseDedupWindow, isRecorded } from '../../../ledger/dedup-window.ts';
-import { type ChunkStore, createRecordedIds, SAME_TAGS_MAX } from '../../../ledger/recorded-ids.ts';
+import { type ChunkStore, RecordedIds, SAME_TAGS_MAX } from '../../../ledger/recorded-ids.ts';
 import { toHex } from '../../../ledger/types/bytes.ts';
 import type { Millis, TransactionId } from '../../../ledger/types/ids.ts';
 
@@ -71,7 +71,7 @@ describe('RecordedIds', () => {
       fc.property(fc.constantFrom(1, 2, 8), blocks, (chunkIds, line) => {
         const expected = reference();
         const { store, counts } = countingStore();
-        const actual = createRecordedIds(store, chunkIds);
+        const actual = new RecordedIds(store, chunkIds);
         let time = 1_700_000_000_000;
         for (const { later, windowMs, from, count } of line) {
           time += later;
@@ -90,7 +90,7 @@ describe('RecordedIds', () => {
   });
 
   it('distinguishes ids by each digit of their first 24 bytes', () => {
-    const ids = createRecordedIds();
+    const ids = new RecordedIds();
     const id = idOf(1);
     ids.add(id, 7);
     for (let at = 0; at < 48; at++)
@@ -101,7 +101,7 @@ describe('RecordedIds', () => {
   });
 
   it('refuses an id that is held, and accepts it again once it is forgotten', () => {
-    const ids = createRecordedIds();
+    const ids = new RecordedIds();
     ids.add(idOf(1), 7);
     expect(() => ids.add(idOf(1), 8)).toThrow(/recorded twice/);
     ids.forgetBefore(8);
@@ -112,7 +112,7 @@ describe('RecordedIds', () => {
   it('finds every id while the index is replaced several times and old ids are forgotten', () => {
     const count = 20_000;
     const held = 6_000;
-    const ids = createRecordedIds();
+    const ids = new RecordedIds();
     for (let n = 0; n < count; n++) {
       ids.forgetBefore(n - held + 1);
       ids.add(idOf(n), n);
@@ -127,7 +127,7 @@ describe('RecordedIds', () => {
     ['different tags', (n: number) => `${idOf(n).slice(0, 8)}${groundOf(n).slice(8)}` as TransactionId],
   ])('finds ids that all hash to the same slot and have %s, with few reads', (_, crafted) => {
     const { store, counts } = countingStore();
-    const ids = createRecordedIds(store);
+    const ids = new RecordedIds(store);
     for (let n = 0; n < 1_000; n++) ids.add(crafted(n), n);
     for (let n = 0; n < 1_001; n++) {
       counts.reads = 0;
@@ -138,7 +138,7 @@ describe('RecordedIds', () => {
 
   it('hardly ever reads a chunk for an id that is not held', () => {
     const { store, counts } = countingStore();
-    const ids = createRecordedIds(store);
+    const ids = new RecordedIds(store);
     for (let n = 0; n < 20_000; n++) ids.add(idOf(n), n);
     counts.reads = 0;
     for (let n = 20_000; n < 30_000; n++) ids.get(idOf(n));
