@@ -5,8 +5,7 @@
  */
 
 import type { BlockState } from './block-state.ts';
-import { hasReserveLeft, mayUseReserve } from './budget/reserve.ts';
-import { DailyUse, nextDayAt } from './budget/use.ts';
+import { DailyUse, hasReserveLeft, mayUseReserve, nextDayAt } from './budget/use.ts';
 import { configAfter, type Voted } from './chain-config.ts';
 import { type DedupWindow, isRecorded } from './dedup-window.ts';
 import { binaryPayload, type ModuleHost, moduleNameOf } from './module/installed.ts';

@@ -2,16 +2,20 @@ import type { Rules } from './admission.ts';
 import { appendHistory, type BlockState, validatorsOf } from './block-state.ts';
 import { epochOf, VOTED_PATHS, votedIn } from './chain-config.ts';
 import { blockId, validatorSetHash } from './crypto/ids.ts';
-import { frontierRoot } from './crypto/merkle.ts';
+import { frontierRoot, merkleRoot } from './crypto/merkle.ts';
 import { extendDedupWindow } from './dedup-window.ts';
 import type { ExecutionResult } from './execute.ts';
-import { receiptsRoot } from './receipts.ts';
 import { senderCacheAfter } from './sender-cache.ts';
 import { treeRoot, updateInSteps } from './state/tree.ts';
 import { activeSet } from './system/validators/active-set.ts';
 import { RULES_VERSION_PATH, rulesVersionOf } from './system/validators/rules.ts';
 import { transactionsRoot } from './transactions-root.ts';
+import { BLOCK_TRANSACTIONS_MAX } from './types/block.ts';
+import type { Bytes } from './types/bytes.ts';
+import { encodeList } from './types/codec.ts';
 import { HEADER_VERSION, type Header } from './types/header.ts';
+import type { Hash } from './types/ids.ts';
+import { type Receipt, receipt } from './types/receipt.ts';
 import { type Coroutine, runToCompletion } from './types/support/coroutine.ts';
 
 /** Header fields that do not follow from the parent and the transactions. */
@@ -77,3 +81,19 @@ export function* nextStateInSteps(
     rulesVersion: executed.changes.has(RULES_VERSION_PATH) ? rulesVersionOf(tree) : parent.rulesVersion,
   };
 }
+
+const encodings = new WeakMap<readonly Receipt[], Bytes>();
+
+/**
+ * Returns the receipts root that a header must have. The encoding is cached by list, so never modify the list
+ * afterwards.
+ */
+function receiptsRoot(receipts: readonly Receipt[]): Hash {
+  const { bytes, spans } = encodeList(receipt, BLOCK_TRANSACTIONS_MAX, receipts);
+  encodings.set(receipts, bytes);
+  return merkleRoot(bytes, spans);
+}
+
+/** Returns the encoding of the list that storage keeps. Reuses the one that {@link receiptsRoot} has made. */
+export const encodeReceipts = (receipts: readonly Receipt[]): Bytes =>
+  encodings.get(receipts) ?? encodeList(receipt, BLOCK_TRANSACTIONS_MAX, receipts).bytes;

@@ -1,5 +1,7 @@
-import { RULES_VERSION_MAX } from '../rules-version.ts';
+import { publicKeyText } from '../crypto/keys.ts';
+import { PARAMETERS_SINCE, RULES_VERSION_MAX, STATE_IMPORTED } from '../rules-version.ts';
 import { hasAdministratorRoles, hasVoterRoles } from '../system/roles.ts';
+import { BONDS_MAX } from '../system/staking/stake.ts';
 import { AMOUNT_MAX } from '../system/tokens/token.ts';
 import { brokenRelation, parameterValue } from '../system/validators/parameter-ranges.ts';
 import { checkRulesKnown } from '../system/validators/rules.ts';
@@ -9,10 +11,9 @@ import { quorumForEngine } from '../types/certificate.ts';
 import { unwrap } from '../types/errors.ts';
 import type { MemberId, PublicKey } from '../types/ids.ts';
 import { TOTAL_POWER_MAX, totalPower } from '../types/validator.ts';
-import { checkEvm } from './evm-checks.ts';
-import { addressOf, type Genesis, supplyOf } from './genesis.ts';
+import { WORK_ENGINE } from '../types/work/params.ts';
+import { addressOf, type Genesis, type GenesisStaking, supplyOf } from './genesis.ts';
 import { fault } from './reader.ts';
-import { checkStaking } from './staking-checks.ts';
 
 /**
  * Checks the parts of a genesis against each other. Throws the first fault, in this order: `GENESIS_NO_VALIDATORS`,
@@ -194,4 +195,138 @@ function checkLimits({ limits, consensus: { params } }: Genesis): void {
     `does not fit into ${pathOf(broken.larger)}`,
     `Lower it, or raise ${pathOf(broken.larger)} (to ${least} at least).`,
   );
+}
+
+const STAKING = 'modules.staking';
+
+/**
+ * Checks the staking section against the rest of the genesis. Throws the first fault, in this order:
+ * `GENESIS_STAKING_ENGINE`, `GENESIS_UNKNOWN_TOKEN`, `GENESIS_STAKED_TOKEN_ADMINS`, `GENESIS_UNKNOWN_VALIDATOR`,
+ * `GENESIS_UNKNOWN_ACCOUNT`, `GENESIS_BOND_TOO_SMALL`, `GENESIS_TOO_MANY_BONDS`, `GENESIS_POWER_NOT_BONDED`.
+ */
+function checkStaking(genesis: Genesis, accounts: ReadonlySet<string>): void {
+  const { staking, consensus, tokens } = genesis;
+  if (staking === null) return;
+  if (consensus.engine !== 'pos')
+    throw fault(
+      'GENESIS_STAKING_ENGINE',
+      STAKING,
+      `is given for the engine ${consensus.engine}`,
+      'Leave it out, or set consensus.engine to pos.',
+    );
+  const token = tokens.find(listed => listed.symbol === staking.token);
+  if (token === undefined)
+    throw fault(
+      'GENESIS_UNKNOWN_TOKEN',
+      STAKING,
+      `stakes the unknown token ${staking.token}`,
+      'Name a token that modules.tokens lists.',
+    );
+  // An admin could mint enough of the token to outvote everyone, or freeze other accounts' stakes.
+  if (token.admins.length > 0)
+    throw fault(
+      'GENESIS_STAKED_TOKEN_ADMINS',
+      'modules.tokens',
+      `gives admins to ${staking.token}, which is staked: they could take control of the network`,
+      'Set its admins to [].',
+    );
+  checkBonds(genesis, staking, accounts);
+  checkPowers(genesis, staking);
+}
+
+function checkBonds({ validators }: Genesis, { bonds, unit }: GenesisStaking, accounts: ReadonlySet<string>): void {
+  const counts = new Map<PublicKey, number>(validators.map(validator => [validator.key, 0]));
+  for (const { validator, account, amount } of bonds) {
+    const count = counts.get(validator);
+    if (count === undefined)
+      throw fault(
+        'GENESIS_UNKNOWN_VALIDATOR',
+        STAKING,
+        `has a bond to the unknown validator ${publicKeyText(validator)}`,
+        'Name a key that validators lists.',
+      );
+    if (!accounts.has(account))
+      throw fault(
+        'GENESIS_UNKNOWN_ACCOUNT',
+        STAKING,
+        `has a bond of ${account}, which is not the account of any member`,
+        'Give the address of an account that a member lists.',
+      );
+    if (amount < unit)
+      throw fault(
+        'GENESIS_BOND_TOO_SMALL',
+        STAKING,
+        `has a bond of ${amount}, less than one unit`,
+        `Bond at least ${unit}.`,
+      );
+    if (count >= BONDS_MAX)
+      throw fault(
+        'GENESIS_TOO_MANY_BONDS',
+        STAKING,
+        `has too many bonds to ${publicKeyText(validator)}`,
+        `Bond from at most ${BONDS_MAX} accounts to one validator.`,
+      );
+    counts.set(validator, count + 1);
+  }
+}
+
+function checkPowers({ validators }: Genesis, { bonds, unit }: GenesisStaking): void {
+  for (const { key, name, power } of validators) {
+    const bonded = bonds.reduce((sum, bond) => (bond.validator === key ? sum + bond.amount : sum), 0n) / unit;
+    if (bonded !== BigInt(power))
+      throw fault(
+        'GENESIS_POWER_NOT_BONDED',
+        'validators',
+        `give ${name} a power of ${power}, but ${bonded} whole units are bonded to it`,
+        'Change the power or the bonds so that they match.',
+      );
+  }
+}
+
+/**
+ * Checks the section for contracts. Throws `GENESIS_RULES_TOO_OLD`, `GENESIS_UNKNOWN_TOKEN`, `GENESIS_IMPORT_ENGINE`,
+ * `GENESIS_UNKNOWN_MEMBER` and `GENESIS_MEMBER_LACKS_ROLE`.
+ */
+function checkEvm({ evm, rulesVersion, tokens, members, consensus }: Genesis): void {
+  if (evm === null) return;
+  const { ether, state } = evm;
+  const since = state === null ? PARAMETERS_SINCE : STATE_IMPORTED;
+  if (rulesVersion < since)
+    throw fault(
+      'GENESIS_RULES_TOO_OLD',
+      'modules.evm',
+      `needs version ${since} of the rules, but rulesVersion is ${rulesVersion}`,
+      `If the network has not begun, set rulesVersion to ${since}.`,
+    );
+  if (ether !== null && !tokens.some(({ symbol }) => symbol === ether))
+    throw fault(
+      'GENESIS_UNKNOWN_TOKEN',
+      'modules.evm.ether',
+      `is ${ether}, which is not a token of the genesis`,
+      'List it under modules.tokens, or correct the symbol.',
+    );
+  if (state === null) return;
+  // A verifier of work begins with block 0, which it computes from genesis.json alone.
+  if (consensus.engine === WORK_ENGINE)
+    throw fault(
+      'GENESIS_IMPORT_ENGINE',
+      'modules.evm.state',
+      `imports a state, which the engine ${WORK_ENGINE} does not allow`,
+      'Choose another engine.',
+    );
+  const member = members.find(({ id }) => id === state.member);
+  if (member === undefined)
+    throw fault(
+      'GENESIS_UNKNOWN_MEMBER',
+      'modules.evm.state.member',
+      `is ${state.member}, which is not a member of the genesis`,
+      'List that member under members, or correct the id.',
+    );
+  if (!member.roles.includes('submit'))
+    throw fault(
+      'GENESIS_MEMBER_LACKS_ROLE',
+      'modules.evm.state.member',
+      `is ${state.member}, whose accounts could not send`,
+      'Give that member the role submit.',
+    );
 }

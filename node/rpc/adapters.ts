@@ -37,7 +37,7 @@ import { pastVersions } from '../state/past-versions.ts';
 import type { StateCache } from '../state/state-cache.ts';
 import type { StateVersions } from '../state/state-versions.ts';
 import type { TokenNames } from '../state/token-names.ts';
-import { heightAtTime } from '../storage/height-at-time.ts';
+import { heightAtTime } from '../storage/block-store.ts';
 import { recentValues } from '../storage/recent-blocks.ts';
 import type { Store } from '../storage/store.ts';
 import type { ChainReader, NodeReader, PoolReader, RecordedTransaction, StateReader, Submitter } from './ports.ts';

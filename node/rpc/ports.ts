@@ -28,10 +28,10 @@ import type { MemberRecord } from '../membership/membership.ts';
 import type { Standby } from '../standby/standby.ts';
 import type { OrderedReader, StateIndex } from '../state/ordered/state-index.ts';
 import type { PastVersions } from '../state/past-versions.ts';
+import type { LazyList } from '../storage/block-store.ts';
 import type { AccountHistory } from '../storage/indexes/account-history.ts';
 import type { BlockIndex, BlockIndexReader } from '../storage/indexes/block-index.ts';
 import type { FindNonEmpty } from '../storage/indexes/non-empty-blocks.ts';
-import type { LazyList } from '../storage/lazy-list.ts';
 import type { StateEntry } from '../storage/state-values.ts';
 
 export type { LazyList, OrderedReader, StateEntry };

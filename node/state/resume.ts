@@ -14,6 +14,11 @@ import type { ImportedState } from '../../ledger/genesis/imported-state.ts';
 import type { LedgerModule } from '../../ledger/module/module.ts';
 import { successionBlock, unsignedCertificate } from '../../ledger/proof/succession.ts';
 import { resumeState, windowStart } from '../../ledger/restore.ts';
+import { addToParts, Changes, emptyParts } from '../../ledger/state/change.ts';
+import type { SwapPointer } from '../../ledger/state/pager.ts';
+import { addPart, type Tree } from '../../ledger/state/tree.ts';
+import { Trie } from '../../ledger/state/trie.ts';
+import { Version } from '../../ledger/state/version.ts';
 import { activeSet } from '../../ledger/system/validators/active-set.ts';
 import type { Certificate, CertificateRule } from '../../ledger/types/certificate.ts';
 import { FaultError, unwrap } from '../../ledger/types/errors.ts';
@@ -24,9 +29,9 @@ import { replaceDatabase, WITHOUT_LEDGER } from '../home/disk-faults.ts';
 import type { Log } from '../log/log.ts';
 import { PROGRESS_INTERVAL_MS } from '../log/progress-log.ts';
 import type { Progress } from '../storage/migration.ts';
+import type { StateEntry } from '../storage/state-values.ts';
 import type { CommittedBlock, Store } from '../storage/store.ts';
 import type { StateCache } from './state-cache.ts';
-import { loadTree } from './state-loading.ts';
 
 const HEADERS_PAGE = 1_000;
 
@@ -260,4 +265,55 @@ function transactionIdsAt(store: Store, height: Height): TransactionId[] {
   const block = store.block(height);
   if (block === null) throw missing('block', height);
   return block.transactions.map(transaction => transaction.id);
+}
+
+/** Entries up to this share of the cache are added in one piece. Clients can choose keys that are all in one part. */
+const PIECE_SHARE = 1 / 4;
+
+/**
+ * Builds the state tree. Entries arrive in order of key and are needed in order of path, so they are sorted into parts
+ * first. What exceeds the memory limit waits on the disk. `progress` receives the number of entries read so far.
+ */
+export async function loadTree(
+  pages: AsyncIterable<readonly StateEntry[]>,
+  cache: StateCache,
+  progress: (read: number) => void,
+): Promise<Tree> {
+  const { swap, bytesMax } = cache;
+  const parts = emptyParts();
+  const swapped = parts.map((): SwapPointer[] => []);
+
+  function swapParts(): void {
+    for (const [index, part] of parts.entries()) {
+      if (part.length > 0) swapped[index]!.push(swap.write(part.bytes));
+      parts[index] = new Changes();
+    }
+  }
+
+  let bytes = 0;
+  let read = 0;
+  for await (const page of pages) {
+    bytes += addToParts(parts, page);
+    read += page.length;
+    progress(read);
+    if (bytes <= bytesMax) continue;
+    swapParts();
+    bytes = 0;
+  }
+  if (swapped.some(pointers => pointers.length > 0)) swapParts();
+
+  const trie = new Trie();
+  cache.limit(trie);
+  for (const pointers of swapped) {
+    let piece = parts.shift()!;
+    for (const pointer of pointers) {
+      piece.addAll(swap.read(pointer));
+      swap.free(pointer);
+      if (piece.length <= PIECE_SHARE * bytesMax) continue;
+      addPart(trie, piece);
+      piece = new Changes();
+    }
+    addPart(trie, piece);
+  }
+  return new Version(trie);
 }

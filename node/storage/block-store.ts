@@ -1,18 +1,25 @@
 /** Stores final blocks with their certificates and receipts by height, and finds heights by block id. */
 import { blockId, identify, identifyAll } from '../../ledger/crypto/ids.ts';
-import { encodeReceipts } from '../../ledger/receipts.ts';
+import { encodeReceipts } from '../../ledger/next-state.ts';
 import { BLOCK_TRANSACTIONS_MAX, type IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../ledger/types/bytes.ts';
 import { type Certificate, certificate } from '../../ledger/types/certificate.ts';
 import { type Codec, type DecodeError, decode, encode, list, zeroCopy } from '../../ledger/types/codec.ts';
-import type { Result } from '../../ledger/types/errors.ts';
+import { ok, type Result } from '../../ledger/types/errors.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
-import { type BlockId, HASH_LENGTH, type Height, height, type TransactionId } from '../../ledger/types/ids.ts';
+import {
+  type BlockId,
+  HASH_LENGTH,
+  type Height,
+  height,
+  type Millis,
+  type TransactionId,
+} from '../../ledger/types/ids.ts';
 import type { Reader } from '../../ledger/types/reader.ts';
 import { type Receipt, receipt, skipReceipt } from '../../ledger/types/receipt.ts';
+import { lowerBound } from '../../ledger/types/support/lower-bound.ts';
 import { type IdentifiedTransaction, skipTransaction, transaction } from '../../ledger/types/transaction.ts';
 import { storeDamaged } from '../home/disk-faults.ts';
-import { type EncodedList, type LazyList, lazyList } from './lazy-list.ts';
 import { BUCKET, heightKey, heightOf, idKey } from './level/database-keys.ts';
 import type { Level, LevelBatch } from './level/level.ts';
 
@@ -192,4 +199,57 @@ export function openBlockStore(level: Level, oldest: () => Height = () => 0): Bl
       return page.map(([key, bytes]) => readHeader(bytes, heightOf(key)));
     },
   };
+}
+
+/**
+ * Returns the lowest height from `low` to `high` whose block time is not before `time`, or `high` if there is none. A
+ * binary search: block times ascend.
+ */
+export function heightAtTime({ header }: Pick<BlockStore, 'header'>, time: Millis, low: Height, high: Height): Height {
+  return low + lowerBound(high - low, offset => header(low + offset)!.header.time < time);
+}
+
+// Reads single transactions and receipts of a stored block. Finding where each of two thousand begins takes a fraction
+// of the time of decoding them all.
+
+/** A list whose items may be decoded each time that they are read. An array is one, too. */
+export interface LazyList<T> {
+  readonly length: number;
+  /** `index` must not be negative. Returns undefined beyond the end. */
+  at(index: number): T | undefined;
+}
+
+interface EncodedList<T> extends LazyList<T> {
+  readonly byteLength: number;
+}
+
+/**
+ * Splits the encoding of a list. `skip` moves a reader past one item, and `convert` turns the bytes of one item into
+ * its value. The list keeps `bytes`.
+ */
+export function lazyList<T>(
+  bytes: Bytes,
+  skip: (reader: Reader) => void,
+  convert: (item: Bytes) => T,
+): Result<EncodedList<T>, DecodeError> {
+  const found = decode({ read: reader => boundsOfItems(reader, skip) }, bytes);
+  if (!found.ok) return found;
+  const bounds = found.value;
+  const length = bounds.length - 1;
+  return ok({
+    length,
+    byteLength: bytes.length,
+    at: index => (index < length ? convert(bytes.subarray(bounds[index], bounds[index + 1])) : undefined),
+  });
+}
+
+/** Returns where each item begins, and where the last one ends. */
+function boundsOfItems(reader: Reader, skip: (reader: Reader) => void): number[] {
+  const count = reader.varint();
+  const bounds = [reader.offset];
+  for (let i = 0; i < count; i++) {
+    skip(reader);
+    bounds.push(reader.offset);
+  }
+  return bounds;
 }

@@ -22,7 +22,13 @@ import { makeDirectory } from '../home/directory.ts';
 import { diskFault } from '../home/disk-faults.ts';
 import { type KeyUse, NO_KEY, readKeyHistory } from '../home/key-use.ts';
 import { checkDirectoryOwner } from '../home/owner.ts';
-import { type BlockStore, openBlockStore, type StoredHeader, type TransactionPosition } from './block-store.ts';
+import {
+  type BlockStore,
+  type LazyList,
+  openBlockStore,
+  type StoredHeader,
+  type TransactionPosition,
+} from './block-store.ts';
 import { type AccountHistory, accountHistory, startHistory } from './indexes/account-history.ts';
 import { type BlockHistory, openBlockHistory } from './indexes/block-history.ts';
 import { type BlockIndex, type BlockIndexReader, createCursor, startIndex } from './indexes/block-index.ts';
@@ -30,7 +36,6 @@ import { compareIndexes, type IndexComparison } from './indexes/index-comparison
 import { assertDistinctBuckets, type StoredIndexes } from './indexes/module-indexes.ts';
 import { type FindNonEmpty, nonEmptyFinder } from './indexes/non-empty-blocks.ts';
 import { idTag } from './indexes/transaction-names.ts';
-import type { LazyList } from './lazy-list.ts';
 import { type Level, openLevel } from './level/level.ts';
 import type { OpenLogFile } from './log/file.ts';
 import {

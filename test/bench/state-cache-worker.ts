@@ -4,8 +4,8 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { treeRoot, update } from '../../ledger/state/tree.ts';
+import { loadTree } from '../../node/state/resume.ts';
 import { openStateCache } from '../../node/state/state-cache.ts';
-import { loadTree } from '../../node/state/state-loading.ts';
 import type { StateEntry } from '../../node/storage/state-values.ts';
 import { balances, changedBalances } from './balances.ts';
 import { createBenchDirectory } from './cleanup.ts';

@@ -8,16 +8,18 @@ import type { Server as HttpServer, ServerResponse } from 'node:http';
 import cors from '@fastify/cors';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import type { Fault } from '../../../ledger/types/errors.ts';
+import { onAbort } from '../../../ledger/types/support/on-abort.ts';
 import type { Guard } from '../../../server/auth/guard.ts';
+import type { Scope } from '../../../server/auth/scopes.ts';
 import { fault } from '../../../server/errors.ts';
 import { createConnectionSignals } from '../../../server/http/connection-signals.ts';
 import { type AllowedOrigins, checkOrigin } from '../../../server/http/origin-check.ts';
-import { createQuotas, type QuotaOptions } from '../../../server/http/quota.ts';
+import { createQuotas, type Quota, type QuotaOptions } from '../../../server/http/quota.ts';
 import { discardBody, readBody } from '../../../server/http/request-body.ts';
 import { handleClientError, isPipelined, isResponding, sendError } from '../../../server/http/response.ts';
 import { scheduleInput, UNBUFFERED } from '../../../server/http/scheduled-socket.ts';
-import { callerOf, trustProxies } from '../../../server/scheduling/caller.ts';
-import { Quota } from '../../../server/scheduling/quota.ts';
+import { type CallerId, callerOf, trustProxies } from '../../../server/scheduling/caller.ts';
+import { Quota as SharedQuota } from '../../../server/scheduling/quota.ts';
 import { noteShortStep, type Scheduler } from '../../../server/scheduling/scheduler.ts';
 import type { Dispatcher } from '../json-rpc.ts';
 import type { Lag } from '../lag.ts';
@@ -26,7 +28,6 @@ import type { ModulePorts, NodeModules } from '../module-api.ts';
 import type { NodeReader, Reporter, ServerReporter, Submitter } from '../ports.ts';
 import { BODY_BYTES_MAX, type ContextOf, serveCalls } from './api-routes.ts';
 import { guardRoutes, type Needs } from './auth-routes.ts';
-import { HttpContext } from './context.ts';
 import { finalHeightHeader } from './health.ts';
 import { servePages } from './web-routes.ts';
 import { isWebSocketUpgrade, serveWebSocket } from './websocket.ts';
@@ -125,7 +126,7 @@ function shareConnections(
 ): void {
   server.maxConnections = connectionsMax;
   server.on('drop', dropped => recordRefusal('connections', dropped?.remoteAddress));
-  const connections = new Quota();
+  const connections = new SharedQuota();
   const isProxy = trustProxies(proxies).has;
   server.on('connection', socket => {
     const { address, loopback } = callerOf(socket.remoteAddress);
@@ -260,3 +261,58 @@ function protect(app: FastifyInstance, options: ServerOptions, reporter: Reporte
 }
 
 const origins = (list: readonly string[]): string | string[] => (list.includes('*') ? '*' : [...list]);
+
+/** A class, because an object literal with accessors would take longer to create than many calls take. */
+export class HttpContext implements CallContext {
+  readonly caller: CallerId;
+  readonly charge: CallContext['charge'];
+  readonly signal: AbortSignal;
+  readonly subscriptions = null;
+  readonly scopes: readonly Scope[];
+  readonly isPlain: boolean;
+  readonly scheduler: Scheduler;
+  readonly #quota: Quota;
+  readonly #response: ServerResponse;
+  #reservedBytes = 0;
+
+  /** `signal` is that of the connection, from `createConnectionSignals`. */
+  constructor(
+    quota: Quota,
+    response: ServerResponse,
+    signal: AbortSignal,
+    scheduler: Scheduler,
+    scopes: readonly Scope[] | null = null,
+    isPlain = false,
+  ) {
+    this.isPlain = isPlain;
+    this.scopes = scopes ?? [];
+    this.caller = quota.caller;
+    this.charge = quota.charge;
+    this.signal = signal;
+    this.scheduler = scheduler;
+    this.#quota = quota;
+    this.#response = response;
+  }
+
+  get isCancelled(): boolean {
+    return this.signal.aborted || this.#response.req.socket.destroyed;
+  }
+
+  tryReserve(bytes: number): boolean {
+    // Nothing would ever release what is reserved for a request that is over.
+    if (this.#response.destroyed || this.#response.req.socket.destroyed || !this.#quota.tryReserve(bytes)) return false;
+    // If the signal of an open connection is aborted, the server is closing, and its quotas end with it.
+    if (this.#reservedBytes === 0 && bytes > 0 && !this.signal.aborted) this.#releaseWhenOver();
+    this.#reservedBytes += bytes;
+    return true;
+  }
+
+  #releaseWhenOver(): void {
+    const release = () => this.#quota.release(this.#reservedBytes);
+    // Older versions of Node, such as 24.11, never close the responses to pipelined requests whose connection is gone.
+    const stopListening = onAbort(this.signal, release);
+    this.#response.once('close', () => {
+      if (stopListening()) release();
+    });
+  }
+}

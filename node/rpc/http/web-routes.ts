@@ -1,6 +1,8 @@
 /** Routes other than API calls: the explorer for people, and health and version for monitoring. */
 
 import { hash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import helmet from '@fastify/helmet';
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteHandlerMethod } from 'fastify';
@@ -24,7 +26,6 @@ import type { ContextOf } from './api-routes.ts';
 import { cookieToken, serveSignIn } from './auth-routes.ts';
 import { parseMaxBlocksBehind, readiness } from './health.ts';
 import { inProcessClient } from './in-process-client.ts';
-import { servePageFiles } from './page-files.ts';
 import { workbook } from './workbook.ts';
 
 export interface PagePorts {
@@ -165,5 +166,57 @@ function serveHealth(app: FastifyInstance, { chain, node, lag }: PagePorts): voi
   app.get('/version', () => {
     const { chainId, genesisId, engine } = chain.status();
     return { version: VERSION, protocolVersion: PROTOCOL_VERSION, chainId, genesisId, engine };
+  });
+}
+
+/** Bytes of a file that count as one call. */
+const BYTES_PER_CALL = 64 * 1024;
+
+interface Script {
+  readonly bytes: Buffer;
+  readonly tag: string;
+}
+
+async function readScripts({ loadScripts }: Pick<NodeModules, 'loadScripts'>): Promise<ReadonlyMap<string, Script>> {
+  const texts = [...(await loadScripts())];
+  return new Map(texts.map(([name, code]) => [name, { bytes: Buffer.from(code), tag: `"${hash('sha256', code)}"` }]));
+}
+
+interface PageFilePorts {
+  readonly modules: Pick<NodeModules, 'loadScripts'>;
+  /** The path of the node's genesis.json. */
+  readonly genesisFile?: string;
+}
+
+/** What the pages of the explorer load: their scripts, and the genesis against which those check proofs. */
+function servePageFiles(app: FastifyInstance, { modules, genesisFile }: PageFilePorts, contextOf: ContextOf): void {
+  const options = { config: { isPage: true } };
+  let scripts: ReturnType<typeof readScripts> | undefined;
+
+  /** Counts a file towards the rate limit. Returns the refusal, if it has sent one. */
+  function refuse(reply: FastifyReply, bytes: number): FastifyReply | null {
+    const limited = contextOf(reply.request, reply).charge(1 + Math.floor(bytes / BYTES_PER_CALL));
+    return limited && sendError(reply, limited);
+  }
+
+  app.get<{ Params: { name: string } }>('/scripts/:name', options, async (request, reply) => {
+    scripts ??= readScripts(modules).catch(error => {
+      scripts = undefined;
+      throw error;
+    });
+    const script = (await scripts).get(request.params.name);
+    if (script === undefined) return sendError(reply, fault('NO_SUCH_PAGE', 'there is no such script'));
+    const { bytes, tag } = script;
+    if (request.headers['if-none-match']?.includes(tag)) return reply.code(304).header('etag', tag).send();
+    return refuse(reply, bytes.length) ?? reply.header('etag', tag).type('text/javascript; charset=utf-8').send(bytes);
+  });
+
+  app.get('/genesis.json', options, async (_request, reply) => {
+    const found = genesisFile === undefined ? null : await stat(genesisFile).catch(() => null);
+    if (found === null) return sendError(reply, fault('NO_SUCH_PAGE', 'this node cannot read its genesis.json'));
+    return (
+      refuse(reply, found.size) ??
+      reply.header('content-length', found.size).type('application/json').send(createReadStream(genesisFile!))
+    );
   });
 }

@@ -17,10 +17,8 @@ import type { NodeReader, PoolReader, Prover, Submitter } from '../ports.ts';
 import { subscriptionApi } from '../subscriptions/subscription.ts';
 import { accountMethods } from './account.ts';
 import { chainMethods } from './chain.ts';
-import { pollValidators } from './membership.ts';
 import { mempoolMethods } from './mempool.ts';
-import { nodeMethods } from './node.ts';
-import { promote } from './standby.ts';
+import { nodeMethods, pollValidators, promote } from './node.ts';
 import { stateMethods } from './state.ts';
 import { txMethods } from './tx.ts';
 

@@ -2,9 +2,11 @@ import * as v from 'valibot';
 import type { Evidence, Status } from '../../../consensus/core.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
+import { NODE_ROLES } from '../../../ledger/system/members/network-node.ts';
 import { compareText } from '../../../ledger/types/bytes.ts';
-import { ok } from '../../../ledger/types/errors.ts';
+import { err, ok } from '../../../ledger/types/errors.ts';
 import type { PublicKey } from '../../../ledger/types/ids.ts';
+import { fault } from '../../../server/errors.ts';
 import {
   base64Text,
   countNumber,
@@ -23,12 +25,15 @@ import { VERSION } from '../../../server/version.ts';
 import { LOG_LEVELS } from '../../home/settings.ts';
 import { formatTimestamp, toBase64 } from '../../json.ts';
 import type { LogLevel } from '../../log/log.ts';
+import type { MemberRecord } from '../../membership/membership.ts';
+import { MEMBER_STATES } from '../../membership/state.ts';
 import { PROTOCOL_VERSION } from '../../network/hello.ts';
+import type { ReadIndex } from '../../read-index/read-index.ts';
 import { STANDBY_ROLES } from '../../standby/standby.ts';
+import { memberText } from '../accounts.ts';
 import { type Method, method } from '../method.ts';
 import { encodeCursor, memoryPage, numericCursor, pageObject, pageParams } from '../pagination.ts';
-import type { NodeReader, PeerRecord } from '../ports.ts';
-import { getMembers } from './membership.ts';
+import type { ChainReader, NodeReader, PeerRecord } from '../ports.ts';
 
 const consensusObject = v.object({
   height: heightNumber,
@@ -226,3 +231,96 @@ function getEvidence(node: NodeReader): Method {
     },
   });
 }
+
+const statusObject = named(
+  'NodeLiveness',
+  'A registered node, as the node that answers sees it. What it has not heard from that node is null.',
+  v.object({
+    nodeKey: keyText,
+    name: textLike('node0'),
+    member: memberText,
+    role: oneOf(...NODE_ROLES),
+    state: note('`left`: it was stopped cleanly. One that was never heard of is `failed`.', oneOf(...MEMBER_STATES)),
+    connected: note('Whether the two nodes are connected directly.', v.boolean()),
+    validatorKey: note('The validator that it acts for; null also while it reports `VOTES_LOST`.', nullable(keyText)),
+    lastSeen: note('When it said what follows.', nullable(timeText)),
+    height: nullable(heightNumber),
+    version: nullable(textLike(VERSION)),
+    clockAheadMs: note(
+      'How far the clock of its machine is ahead of that of the node that answers; negative if it is behind.',
+      nullable(v.pipe(v.number(), v.safeInteger())),
+    ),
+  }),
+);
+
+const present = ({
+  nodeKey,
+  validatorKey,
+  lastSeen,
+  isConnected,
+  ...rest
+}: MemberRecord): ValueOf<typeof statusObject> => ({
+  nodeKey: publicKeyText(nodeKey),
+  ...rest,
+  connected: isConnected,
+  validatorKey: validatorKey && publicKeyText(validatorKey),
+  lastSeen: lastSeen === null ? null : formatTimestamp(lastSeen),
+});
+
+const getMembers = (members: () => readonly MemberRecord[]): Method =>
+  method({
+    name: 'node_getMembers',
+    summary: 'Lists the registered nodes in the order of their keys, each with whether it is alive.',
+    params: pageParams,
+    result: pageObject(statusObject),
+    handler(request) {
+      const sorted = members().toSorted((a, b) => compareText(a.nodeKey, b.nodeKey));
+      const { items, next } = memoryPage(sorted, ({ nodeKey }) => nodeKey, request);
+      return ok({ items: items.map(present), next });
+    },
+  });
+
+const POLL_COST = 20;
+
+export const pollValidators = (readIndex: Pick<ReadIndex, 'rollCall'> | null): Method =>
+  method({
+    name: 'node_pollValidators',
+    summary: 'Asks each validator whether it can vote now. It waits three seconds for those that do not answer.',
+    cost: String(POLL_COST),
+    params: {},
+    result: v.object({
+      silent: note(
+        'Validators that cannot vote, or are not connected to this node directly. There are none under `pow`.',
+        v.array(keyText),
+      ),
+    }),
+    async handler(_, context) {
+      const refusal = context.charge(POLL_COST - 1);
+      if (refusal !== null) return err(refusal);
+      const silent = (await readIndex?.rollCall()) ?? [];
+      return ok({ silent: silent.map(publicKeyText) });
+    },
+  });
+
+export const promote = (node: Pick<NodeReader, 'standby'>, chain: Pick<ChainReader, 'syncStatus'>): Method =>
+  method({
+    name: 'node_promote',
+    summary: 'Makes this node of a standby pair the primary, and returns when it is.',
+    scope: 'admin',
+    params: {},
+    result: v.object({ changed: note('False if it was the primary already.', v.boolean()) }),
+    errors: ['NO_STANDBY', 'SYNCING', 'NOT_PROMOTED'],
+    async handler() {
+      const { standby } = node;
+      if (!standby) return err(fault('NO_STANDBY', 'this node is not one of a standby pair'));
+      if (standby.role === 'primary') return ok({ changed: false });
+      if (chain.syncStatus().syncing) return err(fault('SYNCING', 'this standby is still catching up'));
+      if (await standby.promote()) return ok({ changed: true });
+      return err(
+        fault(
+          'NOT_PROMOTED',
+          `the signer has not given the lease: ${standby.fault ?? 'the primary has blocks or a quorum that this node lacks'}`,
+        ),
+      );
+    },
+  });

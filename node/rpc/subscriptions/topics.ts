@@ -1,8 +1,11 @@
 /** The topics of subscriptions: which items a final block has for each topic, and which of them match a filter. */
 
 import * as v from 'valibot';
+import type { OutcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
-import { summaryOf } from '../../../ledger/types/transaction.ts';
+import type { Receipt } from '../../../ledger/types/receipt.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
+import { type IdentifiedTransaction, summaryOf } from '../../../ledger/types/transaction.ts';
 import {
   addressText,
   countNumber,
@@ -23,7 +26,6 @@ import type { ChainReader } from '../ports.ts';
 import { presentHeader } from '../presentation.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';
 import { transactionsWithText } from './event-texts.ts';
-import { transactionsByKindOrOutcome } from './transaction-kinds.ts';
 
 /** Each of them is searched for in every block. */
 const PREFIXES_MAX = 4;
@@ -184,3 +186,43 @@ const events: Topic<typeof eventItem> = {
 
 /** The topics that every node has. Modules add theirs. */
 export const TOPICS = { blocks, transactions, events };
+
+/** Sets of indexes of transactions. */
+interface TransactionKinds {
+  /** By the kinds of their operations. */
+  readonly byKind: Map<string, Set<number>>;
+  readonly refused: Set<number>;
+  /** How many transactions have been read. */
+  read: number;
+}
+
+/** By the receipts of their block. An index lasts while the store or a subscription has these in memory. */
+const indexes = new WeakMap<readonly Receipt[], TransactionKinds>();
+
+/**
+ * Narrows down a block for the filters `kind` and `succeeded`, with an index that subscribers share. Returns the
+ * indexes of all transactions that match, and perhaps of others; null if the filter rules out few or none.
+ * Yields after each transaction that no subscription has read yet.
+ */
+function* transactionsByKindOrOutcome(
+  receipts: readonly Receipt[],
+  readTransactions: () => readonly IdentifiedTransaction[],
+  { kind, succeeded }: { readonly kind?: string | undefined; readonly succeeded?: boolean | undefined },
+  outcomeOf: OutcomeOf,
+): Coroutine<ReadonlySet<number> | null> {
+  if (kind === undefined && succeeded !== false) return null;
+  const index: TransactionKinds = indexes.get(receipts) ?? { byKind: new Map(), refused: new Set(), read: 0 };
+  indexes.set(receipts, index);
+  const { byKind, refused } = index;
+  const transactions = index.read < receipts.length ? readTransactions() : [];
+  // Several subscriptions may be here at the same time: they share the work.
+  while (index.read < receipts.length) {
+    const at = index.read;
+    for (const each of summaryOf(transactions[at]!).operations)
+      byKind.set(each.kind, (byKind.get(each.kind) ?? new Set<number>()).add(at));
+    if (!outcomeOf(receipts[at]!).succeeded) refused.add(at);
+    index.read++;
+    yield;
+  }
+  return succeeded === false ? refused : (byKind.get(kind!) ?? new Set());
+}

@@ -30,7 +30,7 @@ export const BUCKET = {
   chunk: 9,
   /** position, and level unless it is the lowest → a node of the history tree: block-history.ts */
   historyNode: 12,
-  /** height, page → values that the block replaced: past/pages.ts */
+  /** height, page → values that the block replaced: past/past-state.ts */
   past: 17,
   /** last and first height → the size of a run of the index of names: runs/run-set.ts */
   run: 18,

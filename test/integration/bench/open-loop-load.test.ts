@@ -8,7 +8,7 @@ import { plannedAddress } from '../../../cli/network/plan.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import type { ChainId } from '../../../ledger/types/ids.ts';
 import { transaction } from '../../../ledger/types/transaction.ts';
-import { splitTransactions } from '../../../node/rpc/http/binary-submit.ts';
+import { splitTransactions } from '../../../node/rpc/http/api-routes.ts';
 import type { BenchNode } from '../../bench/bench-network.ts';
 import { finalityPercentiles, offerLoad } from '../../bench/open-loop-load.ts';
 import { pack } from '../../bench/packed-transactions.ts';

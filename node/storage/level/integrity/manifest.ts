@@ -2,8 +2,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { storeDamaged } from '../../../home/disk-faults.ts';
-import { Cursor, type Key, withoutSuffix } from './encoding.ts';
-import { readRecords } from './records.ts';
+import { Cursor, type Key, readRecords, withoutSuffix } from './encoding.ts';
 
 export interface TableFile {
   readonly name: string;

@@ -5,8 +5,8 @@
 import { existsSync, readdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { storeDamaged } from '../../../home/disk-faults.ts';
+import { readRecords } from './encoding.ts';
 import { fileName } from './manifest.ts';
-import { readRecords } from './records.ts';
 
 const MARK = /^synced-(\d+)-(\d+)$/;
 

@@ -1,9 +1,8 @@
 /** The tables that a read can meet, arranged so that those of a key are found quickly. */
 import { lowerBound } from '../../../../ledger/types/support/lower-bound.ts';
-import { filterHash } from './bloom-filter.ts';
 import type { Key } from './encoding.ts';
 import type { TableFile } from './manifest.ts';
-import type { Table } from './table.ts';
+import { filterHash, type Table } from './table.ts';
 
 /** Memory for the indexes and filters of tables. Beyond it, a look-up reads some of them again. */
 const CACHE_BYTES_MAX = 8 * 1024 * 1024;

@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { checkAgainstState, createAdmissionContext } from '../../../../ledger/admission.ts';
 import type { BlockState } from '../../../../ledger/block-state.ts';
-import { ACCOUNT_RESERVE_BYTES, hasReserveLeft, MEMBER_RESERVE_BYTES } from '../../../../ledger/budget/reserve.ts';
-import { DailyUse, memberUses } from '../../../../ledger/budget/use.ts';
+import {
+  ACCOUNT_RESERVE_BYTES,
+  DailyUse,
+  hasReserveLeft,
+  MEMBER_RESERVE_BYTES,
+  memberUses,
+} from '../../../../ledger/budget/use.ts';
 import { buildBlock, sourceOf } from '../../../../ledger/build.ts';
 import { configAfter } from '../../../../ledger/chain-config.ts';
 import { createMempool } from '../../../../ledger/mempool/mempool.ts';

@@ -49,8 +49,7 @@ import type {
   StateReader,
   Submitter,
 } from '../../../../node/rpc/ports.ts';
-import type { TransactionPosition } from '../../../../node/storage/block-store.ts';
-import { heightAtTime } from '../../../../node/storage/height-at-time.ts';
+import { heightAtTime, type TransactionPosition } from '../../../../node/storage/block-store.ts';
 import { fault } from '../../../../server/errors.ts';
 import { commission, decommission, pack, ship, transform } from '../../../modules/supply/rules/event-builders.ts';
 import { captureAll, createSupplyLedger as supplyLedger } from '../../../modules/supply/rules/harness.ts';

@@ -11,8 +11,8 @@ import { type Tree, treeFrom, treeRoot, treeSize, update } from '../../../../led
 import { Trie } from '../../../../ledger/state/trie.ts';
 import { type Bytes, utf8 } from '../../../../ledger/types/bytes.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
+import { loadTree } from '../../../../node/state/resume.ts';
 import { openStateCache, type StateCache } from '../../../../node/state/state-cache.ts';
-import { loadTree } from '../../../../node/state/state-loading.ts';
 import { sized } from '../../../support/long.ts';
 import { LINUX } from '../../../support/needs.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';

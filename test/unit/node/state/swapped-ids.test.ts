@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { swapChunks } from '../../../../node/state/state-cache.ts';
 import { openSwap } from '../../../../node/state/swap.ts';
-import { swapChunks } from '../../../../node/state/swapped-ids.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 
 const RESIDENT = 2;

@@ -4,7 +4,7 @@ import { toHex } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted, encode, list } from '../../../../ledger/types/codec.ts';
 import type { TransactionId } from '../../../../ledger/types/ids.ts';
 import { type Receipt, receipt, skipReceipt } from '../../../../ledger/types/receipt.ts';
-import { lazyList } from '../../../../node/storage/lazy-list.ts';
+import { lazyList } from '../../../../node/storage/block-store.ts';
 
 /** With lengths of one and two bytes. */
 const text = fc.string({ unit: 'grapheme', maxLength: 50, size: 'max' });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { IdentifiedBlock } from '../../../../ledger/types/block.ts';
 import { type Bytes, compareText, utf8 } from '../../../../ledger/types/bytes.ts';
 import type { BlockId } from '../../../../ledger/types/ids.ts';
-import type { LazyList } from '../../../../node/storage/lazy-list.ts';
+import type { LazyList } from '../../../../node/storage/block-store.ts';
 import type { CommittedBlock, Store } from '../../../../node/storage/store.ts';
 import { sized } from '../../../support/long.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';

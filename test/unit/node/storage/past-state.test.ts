@@ -5,7 +5,7 @@ import { NO_INDEXES } from '../../../../node/storage/indexes/module-indexes.ts';
 import { BUCKET, heightOf } from '../../../../node/storage/level/database-keys.ts';
 import { openLevel } from '../../../../node/storage/level/level.ts';
 import { deleteMeta, PAST } from '../../../../node/storage/metadata.ts';
-import { pageKey } from '../../../../node/storage/past/pages.ts';
+import { pageKey } from '../../../../node/storage/past/past-state.ts';
 import { temporaryDirectory } from '../../../support/temporary-directory.ts';
 import { eventually } from '../../../support/wait-until.ts';
 import { finalize, GENESIS, makeBlock } from './chain.ts';

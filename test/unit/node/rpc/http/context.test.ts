@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { Socket } from 'node:net';
 import { expect, it, vi } from 'vitest';
-import { HttpContext } from '../../../../../node/rpc/http/context.ts';
+import { HttpContext } from '../../../../../node/rpc/http/server.ts';
 import { createConnectionSignals } from '../../../../../server/http/connection-signals.ts';
 import { testScheduler } from '../../../../support/scheduler.ts';
 

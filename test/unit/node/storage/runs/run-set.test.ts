@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BUCKET } from '../../../../../node/storage/level/database-keys.ts';
 import { type Level, openLevel } from '../../../../../node/storage/level/level.ts';
-import { dueMerges, FANOUT } from '../../../../../node/storage/runs/merge.ts';
 import {
   type Direction,
   DOWN,
@@ -15,7 +14,14 @@ import {
   setEntry,
   UP,
 } from '../../../../../node/storage/runs/run.ts';
-import { BATCH_PAGES, openRuns, putRun, type RunSet } from '../../../../../node/storage/runs/run-set.ts';
+import {
+  BATCH_PAGES,
+  dueMerges,
+  FANOUT,
+  openRuns,
+  putRun,
+  type RunSet,
+} from '../../../../../node/storage/runs/run-set.ts';
 import { temporaryDirectory } from '../../../../support/temporary-directory.ts';
 import { copyBeforeEachWrite } from '../fixtures.ts';
 
