@@ -104,7 +104,8 @@ export async function readArchive(
 ): Promise<void> {
   const source = await open(file);
   const lines: string[] = [];
-  let [last, checksums]: [string | null, string | null] = [null, null];
+  let last: string | null = null;
+  let checksums: string | null = null;
   const archive = extract();
   try {
     const { buffer: start } = await source.read(Buffer.alloc(2), 0, 2, 0);

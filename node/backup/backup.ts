@@ -104,7 +104,7 @@ export async function writeBackup(
   }
 }
 
-/** Nobody would expire these. Process ids do not tell whether one is abandoned: machines can share the directory. */
+/** Removes the drafts of killed backups by their age, not by process id: machines can share the directory. */
 async function removeAbandonedDrafts(directory: string): Promise<void> {
   for (const name of (await readdir(directory).catch(() => [])).filter(name => name.endsWith(DRAFT))) {
     const path = join(directory, name);

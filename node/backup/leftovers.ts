@@ -14,7 +14,7 @@ export const RESTORE_DIRECTORY = 'restoring';
 const pidOf = (name: string): number => Number(/^backup-(\d+)$/.exec(name)?.[1] ?? 0);
 const remove = (...path: string[]): Promise<void> => rm(join(...path), { recursive: true, force: true });
 
-/** Asks for no process id: another process may have it by now, and a backup may run in another container. */
+/** Does not check whether their process still runs: its id may be reused, or be that of another container. */
 async function removePrivateLeftovers(dataDirectory: string): Promise<void> {
   await remove(dataDirectory, RESTORE_DIRECTORY);
   // Release 0.3.0 linked the databases of services there.

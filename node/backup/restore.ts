@@ -83,7 +83,7 @@ async function readBackup(file: string, { stage, signal }: Progress): Promise<Ch
   return { description: description!, homeFiles, code: { files: codeFiles, mac }, intact };
 }
 
-/** Finds out what the blocks of a backup need that does not say so, by opening its ledger in a temporary directory. */
+/** For a backup that does not list the files that its blocks need. Opens its ledger in a temporary directory. */
 async function findNeeds(
   file: string,
   { homeFiles, code }: Checked,

@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { createServer, type Server } from 'node:net';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { engines } from '../../consensus/registry.ts';
 import { loadSodium } from '../../ledger/crypto/sodium.ts';
@@ -97,24 +97,18 @@ export function foreignOwnedFiles(dataDirectory: string): {
  * have lost one since the start.
  */
 export async function checkPorts({ network, rpc, metrics }: Config, isRunning: boolean): Promise<void> {
-  const servers: Server[] = [];
+  // All ports are held open together, to find one that is configured twice.
+  await using servers = new AsyncDisposableStack();
   async function open(section: 'network' | 'rpc' | 'metrics', { host, port }: Endpoint): Promise<void> {
     const server = createServer().listen(isRunning ? 0 : port, host);
-    try {
-      await once(server, 'listening');
-      servers.push(server);
-    } catch (error) {
+    await once(server, 'listening').catch(error => {
       throw listenFault(error, section, { host, port }) ?? error;
-    }
+    });
+    servers.use(server);
   }
-  try {
-    // All ports are held open together, to find one that is configured twice.
-    await open('network', network.listen);
-    await open('rpc', rpc.listen);
-    if (metrics.enabled) await open('metrics', metrics.listen);
-  } finally {
-    await Promise.all(servers.map(server => once(server.close(), 'close')));
-  }
+  await open('network', network.listen);
+  await open('rpc', rpc.listen);
+  if (metrics.enabled) await open('metrics', metrics.listen);
 }
 
 /** Files, pipes and sockets that a node opens for itself: about 35, and a few more for each verification thread. */

@@ -173,7 +173,8 @@ function readSetting(
 ): Result<unknown, BadValue> {
   const variable = environmentName(section, key);
   const override = environment[variable];
-  const raw = override === undefined ? (written[key] ?? setting.initial) : setting.fromText(override);
+  const { fromText = text => text } = setting;
+  const raw = override === undefined ? (written[key] ?? setting.initial) : fromText(override);
   const read = setting.read(raw);
   if (read) return ok(read.value);
   const shown = override ?? JSON.stringify(written[key]) ?? '';

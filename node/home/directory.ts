@@ -8,12 +8,8 @@ const SYNC_DIRECTORY_FLAGS = process.platform === 'win32' ? 'r+' : 'r';
 
 /** Makes the names in a directory durable. Without it, a new or renamed file may be missing after a power failure. */
 export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, SYNC_DIRECTORY_FLAGS);
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await using directory = await open(path, SYNC_DIRECTORY_FLAGS);
+  await directory.sync();
 }
 
 export function syncDirectoryNow(path: string): void {

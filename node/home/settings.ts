@@ -20,8 +20,8 @@ export interface Setting<T> {
   readonly summary: string;
   /** Converts a TOML value; null if it is not accepted. */
   read(value: unknown): { readonly value: T } | null;
-  /** Converts the text of an environment variable to the TOML value that it stands for; null if there is none. */
-  fromText(text: string): unknown;
+  /** Converts an environment variable to the TOML value that it stands for, or null. Without it, that is the text. */
+  fromText?(text: string): unknown;
 }
 
 type ValueOf<S> = S extends Setting<infer T> ? T : never;
@@ -47,7 +47,7 @@ function integerOrAuto(min: number, max: number, summary: string): Setting<numbe
     accepts: `auto or ${number.accepts}`,
     initial: 'auto',
     read: value => (value === 'auto' ? { value } : number.read(value)),
-    fromText: text => (text === 'auto' ? text : number.fromText(text)),
+    fromText: text => (text === 'auto' ? text : number.fromText!(text)),
   };
 }
 
@@ -60,20 +60,16 @@ type ModuleSections = {
   readonly [S in keyof typeof MODULE_SETTINGS]: Record<keyof (typeof MODULE_SETTINGS)[S], Setting<number>>;
 };
 
-function moduleSections(): ModuleSections {
-  const sectionOf = (declared: ModuleSettings): Record<string, Setting<number>> =>
-    Object.fromEntries(
-      Object.entries(declared).map(([key, { initial, min, max, summary }]) => [
-        key,
-        integer(initial, min, max, summary),
-      ]),
-    );
-  const entries = Object.entries<ModuleSettings>(MODULE_SETTINGS).map(([name, declared]) => [
-    name,
-    sectionOf(declared),
-  ]);
-  return Object.fromEntries(entries);
+function moduleSection(declared: ModuleSettings): Record<string, Setting<number>> {
+  const entries = Object.entries(declared);
+  return Object.fromEntries(
+    entries.map(([key, each]) => [key, integer(each.initial, each.min, each.max, each.summary)]),
+  );
 }
+
+const moduleSections = Object.fromEntries(
+  Object.entries(MODULE_SETTINGS).map(([name, declared]) => [name, moduleSection(declared)]),
+) as ModuleSections;
 
 function flag(initial: boolean, summary: string): Setting<boolean> {
   return {
@@ -91,7 +87,6 @@ function oneOf<const W extends string>(words: readonly W[], initial: W, summary:
     initial,
     summary,
     read: value => (words.includes(value as W) ? { value: value as W } : null),
-    fromText: text => text,
   };
 }
 
@@ -107,7 +102,6 @@ function duration(initial: string, summary: string): Setting<number> {
       const ms = /[hd]$/.test(String(value)) ? durationMs(String(value)) : null;
       return ms === null ? null : { value: ms };
     },
-    fromText: text => text,
   };
 }
 
@@ -117,7 +111,6 @@ function path(initial: string, summary: string): Setting<string> {
     initial,
     summary,
     read: value => (typeof value === 'string' && value !== '' && !value.includes('\0') ? { value } : null),
-    fromText: text => text,
   };
 }
 
@@ -131,7 +124,6 @@ function optionalText(accepts: string, summary: string, isValid = (_text: string
       if (typeof value !== 'string' || value.includes('\0')) return null;
       return value === '' ? { value: null } : isValid(value) ? { value } : null;
     },
-    fromText: text => text,
   };
 }
 
@@ -160,7 +152,6 @@ function endpoint(initial: string, summary: string): Setting<Endpoint> {
       const parsed = typeof value === 'string' ? parseEndpoint(value) : null;
       return parsed && { value: parsed };
     },
-    fromText: text => text,
   };
 }
 
@@ -175,7 +166,6 @@ function optionalEndpoint(summary: string): Setting<Endpoint | null> {
       const parsed = typeof value === 'string' ? parseEndpoint(value) : null;
       return parsed && parsed.port > 0 && !['0.0.0.0', '::'].includes(parsed.host) ? { value: parsed } : null;
     },
-    fromText: text => text,
   };
 }
 
@@ -214,7 +204,6 @@ function signer(summary: string): Setting<SignerSetting | null> {
       const key = parsePublicKey(text);
       return key === null || keyTypeOf(key) !== 'ed25519' ? null : { value: { key, address } };
     },
-    fromText: text => text,
   };
 }
 
@@ -393,7 +382,7 @@ export const settings = {
         'kv_getHistory; once turned on again, it covers the blocks from then on',
     ),
   },
-  ...moduleSections(),
+  ...moduleSections,
 };
 
 type Settings = typeof settings;

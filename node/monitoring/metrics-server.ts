@@ -58,7 +58,8 @@ function limitConnections(server: Server): void {
     if (addresses.size <= CONNECTIONS_MAX) return;
     const groups = Map.groupBy(addresses.keys(), open => addresses.get(open));
     const [oldest] = groups.values().reduce((a, b) => (a.length >= b.length ? a : b));
-    addresses.delete(oldest!.destroy());
+    addresses.delete(oldest!);
+    oldest!.destroy();
   });
 }
 

@@ -102,7 +102,7 @@ function scopeRefusal(request: unknown, { methods }: Dispatcher, { scopes }: Cal
   return method ? scopeFault(scopes, method.scope) : null;
 }
 
-/** Counts the characters that every further value needs, wherever they are: long texts in requests are base64. */
+/** Estimates the values by `[`, `{` and `,`. Those in strings count too, but long strings in requests are base64. */
 function countValues(text: string): number {
   let count = 0;
   for (const character of ['[', '{', ','])

@@ -56,8 +56,9 @@ export function createExtentAllocator(): ExtentAllocator {
       return size;
     },
     allocate(length) {
+      const [bestFit] = bins[binIndex(length)]?.starts ?? [];
       // If no gap is long enough, the one at the end of the file is extended.
-      const [start = gapStarts.get(size) ?? size] = bins[binIndex(length)]?.starts ?? [];
+      const start = bestFit ?? gapStarts.get(size) ?? size;
       const end = start + roundUp(length);
       const gapEnd = takeGap(start);
       if (end < gapEnd) addGap(end, gapEnd);

@@ -200,7 +200,7 @@ async function createFromGenesis(
   cache: StateCache,
 ): Promise<Chain> {
   await store.commit(committed);
-  // By itself: the journal takes the undo record of a later block in the same batch for what the database has.
+  // Block 0 needs a batch of its own: the journal assumes that the values which a batch replaces are in the database.
   await store.flush();
   cache.limit(state.tree.trie);
   return createChain(rules, { ...state, dedupWindow: createDedupWindow([], cache.idChunks) });

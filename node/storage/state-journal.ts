@@ -33,7 +33,7 @@ function slotKey(slot: number): Bytes {
   return key;
 }
 
-/** A version in memory is the offset of the one before, or -1; its length, or this; and its value. */
+/** A version in memory: offset of the previous one or -1 (i32), length or `UP_TO_DATE` (u8), then the value. */
 const UP_TO_DATE = VALUE_BYTES_MAX + 1;
 const VERSION_HEAD = 5;
 

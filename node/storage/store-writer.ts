@@ -22,7 +22,7 @@ import type { Retention } from './retention.ts';
 import type { NameIndex } from './runs/name-index.ts';
 import type { StateJournal } from './state-journal.ts';
 import { putState } from './state-store.ts';
-import { createWriteBehind, type UnwrittenBlock, type WriteBehind } from './write-behind.ts';
+import { type UnwrittenBlock, WriteBehind } from './write-behind.ts';
 
 /** A final block with its receipts and its changes of the state. */
 export interface CommittedBlock extends Omit<FinalBlock, 'failures'> {
@@ -58,7 +58,7 @@ export class StoreWriter {
 
   constructor(parts: WriterParts, indexes: StoredIndexes, failed: (error: Error) => void) {
     const stored = readMeta(parts.level, FINAL);
-    this.writeBehind = createWriteBehind({ log: parts.log, write: blocks => this.#write(blocks), failed });
+    this.writeBehind = new WriteBehind({ log: parts.log, write: blocks => this.#write(blocks), failed });
     parts.past.unwritten = () => this.writeBehind.queue;
     this.committed = stored && { height: stored.height, id: stored.id };
     this.hasCaughtUp = readMeta(parts.level, CAUGHT_UP) !== null;

@@ -45,7 +45,7 @@ const GATHER_STATE_BYTES_MAX = 256 * 1024;
 const ENTRY_BYTES = 64;
 /** Syncs that take no longer are over before the next block is built. */
 const FAST_SYNC_MS = 20;
-/** How often overdue blocks check whether a vote has synced them. It does not wake them: it has to be sent first. */
+/** How often overdue blocks check whether a vote has synced the log. Waking them would delay sending that vote. */
 const POLL_MS = 20;
 /**
  * How long blocks wait for the sync of the next vote, if the last one took `voteSyncMs`: the pause between blocks,
@@ -94,8 +94,6 @@ function stateBytesOf({ changes, undo }: UnwrittenBlock): number {
     for (const [key, value] of values) bytes += ENTRY_BYTES + key.length + (value?.length ?? 0);
   return bytes;
 }
-
-export const createWriteBehind = (ports: Ports): WriteBehind => new WriteBehind(ports);
 
 /** The queue of final blocks between the log and the database. */
 export class WriteBehind {
@@ -197,8 +195,7 @@ export class WriteBehind {
 
   transactionPosition(id: TransactionId): TransactionPosition | null {
     for (const each of this.#queue) {
-      if (!this.#positions.has(each)) this.#positions.set(each, positionsOf(each));
-      const found = this.#positions.get(each)!.get(id);
+      const found = this.#positions.getOrInsertComputed(each, positionsOf).get(id);
       if (found) return found;
     }
     return null;

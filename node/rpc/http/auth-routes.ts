@@ -41,7 +41,7 @@ const portOf = ({ headers }: IncomingMessage): string | undefined => /:(\d+)$/.e
 /** Browsers send a cookie to all ports of a host, where other nodes want other tokens. */
 const cookieName = (request: IncomingMessage): string => `quorate-${portOf(request) ?? 0}`;
 
-/** Browsers take it for this machine. Another port of that can be a tunnel to anybody, who must not know the name. */
+/** A secret name for this machine. A cookie for `localhost` would go to all its ports, which can be tunnels. */
 const OWN_HOST = `n${randomBytes(8).toString('hex')}.localhost`;
 
 const isEncrypted = (request: IncomingMessage): boolean => Reflect.get(request.socket, 'encrypted') === true;

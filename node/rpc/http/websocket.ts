@@ -97,7 +97,7 @@ export async function serveWebSocket(app: FastifyInstance, ports: WebSocketPorts
       maxFragments: FRAGMENTS_MAX,
       maxBufferedChunks: CHUNKS_MAX,
       closeTimeout: CLOSE_TIMEOUT_MS,
-      // Never the one that carries a token.
+      // The response repeats the chosen subprotocol, so never choose the one that carries a token.
       handleProtocols: (offered: Set<string>) => [...offered].find(name => !name.startsWith('bearer.')) ?? false,
     } as object,
     // Errors are caused by the client. The library reports them to it, and closes the connection.

@@ -102,9 +102,7 @@ export function txMethods(ports: TxPorts, operations: KnownOperations): Method[]
   ];
 }
 
-/**
- * Clients of other ledgers send hex, which can be valid base64. In that of a transaction, not all characters are hex.
- */
+/** Clients of other ledgers send hex, which can be valid base64. The base64 of a transaction never looks like hex. */
 const HEX = /^(?:0x)?[\da-f]{64,}$/i;
 
 function transactionBytes(text: string, parameter = 'tx'): Result<Bytes, Fault> {

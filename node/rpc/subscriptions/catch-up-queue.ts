@@ -58,8 +58,8 @@ export function createCatchUpQueue(): CatchUpQueue {
   const shared = createLanes();
   const callers = new Map<CallerId, { readonly lanes: typeof shared; reads: number }>();
   return async read => {
-    const own = callers.get(read.caller) ?? { lanes: createLanes(), reads: 0 };
-    if (own.reads++ === 0) callers.set(read.caller, own);
+    const own = callers.getOrInsertComputed(read.caller, () => ({ lanes: createLanes(), reads: 0 }));
+    own.reads++;
     try {
       await own.lanes(read, () => shared(read, read.read).then(read.throttle));
     } finally {

@@ -73,8 +73,7 @@ export function concernsFilter(
     if (id.value !== null) ids.push(id.value);
   }
   return ok(function* (receipts, readTransactions) {
-    const index = indexes.get(receipts) ?? new MentionIndex(receipts, readTransactions(), subjects);
-    indexes.set(receipts, index);
+    const index = indexes.getOrInsertComputed(receipts, () => new MentionIndex(receipts, readTransactions(), subjects));
     yield* index.complete(member !== null || ids.length > 0);
     const matches = { transactions: index.transactions, indexes: new Set<number>(), events: new Set<LedgerEvent>() };
     const add = ({ at, events }: Mention): void => {

@@ -52,8 +52,7 @@ export function* transactionsWithText(
 
 /** Several subscriptions may be here at the same time: they share the work. */
 function* sortedRuns(receipts: readonly Receipt[]): Coroutine<readonly EventText[][]> {
-  if (!textsOfBlocks.has(receipts)) textsOfBlocks.set(receipts, { runs: [], read: 0, sorted: 0 });
-  const texts = textsOfBlocks.get(receipts)!;
+  const texts = textsOfBlocks.getOrInsertComputed(receipts, () => ({ runs: [], read: 0, sorted: 0 }));
   const { runs } = texts;
   while (texts.read < receipts.length) {
     const at = texts.read++;

@@ -37,11 +37,11 @@ export function createIdleSubscriptions(
   const idle = new Set<{ readonly signal: AbortSignal; check(): void }>();
   let isFollowing = false;
 
-  /** In whichever queue is faster. Behind the thousands that it may have woken up, the loop would be late again. */
+  /** Waits in both queues, as either may be full of the subscriptions that the loop has just woken up. */
   const nextSlice = () => Promise.race([slices.nextSlice(), slices.nextSlice({ isBackground: true })]);
 
   async function waitForBlock(): Promise<void> {
-    // That of any one, so that no timer outlives the last.
+    // Uses the signal of any subscription, so that no timer is left when the last one has ended.
     const { signal } = idle.values().next().value!;
     const answer = await chain.waitForBlock(chain.finalHeight + 1, WAIT_MS, signal, null);
     if (answer === 'busy') await sleep(WAIT_MS, signal);

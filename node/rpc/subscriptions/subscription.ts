@@ -296,7 +296,7 @@ class Sender {
   #sendOld(): Promise<void> {
     const { caller, signal } = this.#to;
     return this.#to.runExclusive('old', async () => {
-      // Other callers wait for the lane, so it must not wait behind the other work of this one.
+      // Names no caller: other callers wait for this read's lane, so it must not queue behind its own caller's work.
       const read = () => this.#readBlocks({ isBackground: true });
       await this.#shared.catchUp({ height: this.#next.height, caller, signal, read, throttle: () => this.#throttle() });
       await this.#written;

@@ -211,8 +211,7 @@ function* transactionsByKindOrOutcome(
   outcomeOf: OutcomeOf,
 ): Coroutine<ReadonlySet<number> | null> {
   if (kind === undefined && succeeded !== false) return null;
-  const index: TransactionKinds = indexes.get(receipts) ?? { byKind: new Map(), refused: new Set(), read: 0 };
-  indexes.set(receipts, index);
+  const index = indexes.getOrInsertComputed(receipts, () => ({ byKind: new Map(), refused: new Set(), read: 0 }));
   const { byKind, refused } = index;
   const transactions = index.read < receipts.length ? readTransactions() : [];
   // Several subscriptions may be here at the same time: they share the work.

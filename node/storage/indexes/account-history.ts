@@ -39,12 +39,16 @@ export async function startHistory(level: Level, isEnabled?: boolean): Promise<H
 const lookups = new WeakMap<IndexedBlock, ReadonlyMap<HistoryId, readonly number[]>>();
 
 function indexesIn(histories: readonly HistoryIndex[], queued: IndexedBlock, id: HistoryId): readonly number[] {
-  if (!lookups.has(queued)) {
-    const byId = new Map<HistoryId, number[]>();
-    forEachConcern(histories, queued, (each, index) => void (byId.get(each)?.push(index) ?? byId.set(each, [index])));
-    lookups.set(queued, byId);
-  }
-  return lookups.get(queued)!.get(id) ?? [];
+  const byId = lookups.getOrInsertComputed(queued, () => {
+    const made = new Map<HistoryId, number[]>();
+    forEachConcern(histories, queued, (each, index) => {
+      const known = made.get(each);
+      if (known) known.push(index);
+      else made.set(each, [index]);
+    });
+    return made;
+  });
+  return byId.get(id) ?? [];
 }
 
 export function accountHistory(

@@ -182,12 +182,10 @@ export class Blobs {
   #filesBefore(series: BlobSeries, number: number): string[] {
     if (number <= 0 || !existsSync(this.#directory)) return [];
     // Synchronously, so that no file is created in between.
-    if (!this.#listed.has(series)) {
-      const names = readdirSync(this.#directory).filter(name => name.startsWith(`${series.name}-`));
-      this.#listed.set(series, new Set(names));
-    }
+    const list = () => new Set(readdirSync(this.#directory).filter(name => name.startsWith(`${series.name}-`)));
+    const listed = this.#listed.getOrInsertComputed(series, list);
     const first = nameOf(series, number);
-    return [...this.#listed.get(series)!].filter(name => name < first);
+    return [...listed].filter(name => name < first);
   }
 
   async #removeBefore(series: BlobSeries, number: number): Promise<void> {

@@ -115,22 +115,13 @@ export async function hasLog(directory: string, genesisId: Hash): Promise<boolea
       .at(-1);
     if (name === undefined) return false;
     const path = join(directory, name);
-    readSegmentHeader({ path, first: Number(SEGMENT_NAME.exec(name)![1]) }, await readStart(path), genesisId);
+    await using file = await open(path);
+    const { buffer, bytesRead } = await file.read(new Uint8Array(SEGMENT_HEADER_BYTES));
+    readSegmentHeader({ path, first: Number(SEGMENT_NAME.exec(name)![1]) }, buffer.subarray(0, bytesRead), genesisId);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
     throw error instanceof FaultError ? error : diskFault('LOG_READ_FAILED', directory, error as NodeJS.ErrnoException);
-  }
-}
-
-/** Reads as much of a segment as its header takes. */
-async function readStart(path: string): Promise<Bytes> {
-  const file = await open(path);
-  try {
-    const { buffer, bytesRead } = await file.read(new Uint8Array(SEGMENT_HEADER_BYTES));
-    return buffer.subarray(0, bytesRead);
-  } finally {
-    await file.close();
   }
 }
 

@@ -91,7 +91,9 @@ export class PastState {
       values.push(value);
     };
     if (height > this.oldest) {
-      block.undo.forEach((value, key) => void (this.isKept(key) && add(value, key)));
+      block.undo.forEach((value, key) => {
+        if (this.isKept(key)) add(value, key);
+      });
       for (const name of this.#namesOf(block)) add(null, name);
       block.inputs?.forEach(add);
     }
@@ -144,9 +146,7 @@ export class PastState {
   }
 
   #namesOf(block: PastBlock): readonly string[] {
-    const names = this.#blockNames.get(block.undo) ?? this.#indexes.flatMap(index => index.namesOf(block));
-    this.#blockNames.set(block.undo, names);
-    return names;
+    return this.#blockNames.getOrInsertComputed(block.undo, () => this.#indexes.flatMap(index => index.namesOf(block)));
   }
 }
 

@@ -82,7 +82,7 @@ describe('RecordedIds', () => {
           }
           expect(actual.size).toBe(expected.size);
           expect(counts.chunks).toBeLessThanOrEqual(Math.ceil(expected.size / chunkIds));
-          expect(IDS.map(actual.get)).toEqual(IDS.map(expected.get));
+          expect(IDS.map(id => actual.get(id))).toEqual(IDS.map(expected.get));
         }
       }),
       { numRuns: 150 },

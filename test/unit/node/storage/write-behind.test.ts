@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { EMPTY } from '../../../../ledger/types/bytes.ts';
-import { createWriteBehind } from '../../../../node/storage/write-behind.ts';
+import { WriteBehind } from '../../../../node/storage/write-behind.ts';
 import { makeChain } from './chain.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
@@ -24,7 +24,7 @@ function start(syncMs = 0, writeMs = 0) {
       log.durable = appended;
     },
   };
-  const queue = createWriteBehind({
+  const queue = new WriteBehind({
     log,
     async write(blocks) {
       events.push(`write ${blocks.map(each => each.block.header.height)}`);
