@@ -4,12 +4,13 @@ import { operationOf } from '../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../client/transactions/transaction-file.ts';
 import { type Bytes, EMPTY, fromUtf8 } from '../../ledger/types/bytes.ts';
 import type { Receipt } from '../../ledger/types/receipt.ts';
+import type { RecordedContent } from './queries/captured-events.ts';
 import { capturedBy, RECORDED_AGAIN } from './queries/captured-events.ts';
 import { isAdmission } from './rules/admit.ts';
 import { capture, isCapture } from './rules/capture.ts';
 import { formatDecimal, parseDecimal } from './rules/epcis/decimal.ts';
 import { type Id, readId } from './rules/epcis/epc-id.ts';
-import type { Quantity, RecordedContent } from './rules/epcis/event.ts';
+import type { Quantity } from './rules/epcis/event.ts';
 
 /** An EPCIS event, or opening stock. */
 interface SupplyRecord {

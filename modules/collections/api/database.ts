@@ -6,10 +6,10 @@ import { type Bytes, fromUtf8, utf8 } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { OpenStore, ServiceStore } from '../../../node/module.ts';
+import { dotOf } from '../protocol/versions.ts';
 import type { Entries } from '../replication/replica.ts';
 import { setHistory } from '../replication/store.ts';
 import { history, versions } from '../replication/tables.ts';
-import { dotOf } from '../rules/version.ts';
 
 const FORMAT = 2;
 const FORMAT_KEY = utf8('mformat');

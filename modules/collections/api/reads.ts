@@ -16,13 +16,14 @@ import {
   timeoutNumber,
   toBase64,
 } from '../../../node/module.ts';
+import { PART_BYTES } from '../protocol/versions.ts';
 import { expire } from '../replication/erasure.ts';
 import { evidenceIn, type Found, historyOf, keysOf, lookUp } from '../replication/queries.ts';
 import { read, readAll } from '../replication/quorum.ts';
 import type { Replica, Task } from '../replication/replica.ts';
 import { versionAt } from '../replication/store.ts';
 import { partKey, STORED_PART_BYTES } from '../replication/tables.ts';
-import { PART_BYTES, version } from '../rules/version.ts';
+import { version } from '../rules/version.ts';
 import { type Admitted, admitReader, type CollectionPorts, collectionFault } from './admission.ts';
 import type { Change } from './changes.ts';
 import {

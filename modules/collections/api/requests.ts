@@ -5,9 +5,10 @@ import { encode } from '../../../ledger/types/codec.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
 import { createPermits, type ServicePorts, sleep, TokenBucket } from '../../../node/module.ts';
+import { BYTES_PER_MS_MIN } from '../protocol/versions.ts';
 import { question } from '../replication/messages.ts';
 import type { Effect } from '../replication/replica.ts';
-import { BYTES_PER_MS_MIN, VALUE_BYTES_MAX } from '../rules/version.ts';
+import { VALUE_BYTES_MAX } from '../rules/version.ts';
 
 /** A request ends after this long without a large frame, plus the time for the peer to fetch at the slowest rate. */
 const IDLE_MS = 5_000;

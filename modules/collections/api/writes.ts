@@ -6,10 +6,11 @@ import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
 import { type Hash, isMemberId, type MemberId } from '../../../ledger/types/ids.ts';
 import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import { base64Text, countNumber, fault, fromBase64, type Method, method, note } from '../../../node/module.ts';
+import { hasDeparted, isPurge, isSigned, mayWrite, PART_BYTES } from '../protocol/versions.ts';
 import { check } from '../replication/exchange.ts';
 import { SIBLINGS_MAX, write } from '../replication/quorum.ts';
-import { folderOf, hasDeparted, hasFolders, mayWrite } from '../rules/folders.ts';
-import { type Header, idOf, isPurge, isSigned, PART_BYTES, version as versionCodec } from '../rules/version.ts';
+import { folderOf, hasFolders } from '../rules/folders.ts';
+import { type Header, idOf, version as versionCodec } from '../rules/version.ts';
 import { admit, type CollectionPorts, collectionFault } from './admission.ts';
 import { ACCESS_ERRORS, memberList, neededMembers, quorumText, tooFew } from './schemas.ts';
 

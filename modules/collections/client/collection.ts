@@ -12,16 +12,15 @@ import { decode, encode, struct } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
+import { contextOf, isPurge } from '../protocol/versions.ts';
 import { anchor } from '../rules/anchor.ts';
 import type { Quorum } from '../rules/collection.ts';
 import type { Disclosure } from '../rules/disclosure.ts';
 import {
-  contextOf,
   type Dot,
   dots,
   type Header,
   idOf,
-  isPurge,
   KEY_FORM,
   type Kind,
   SALT_BYTES,

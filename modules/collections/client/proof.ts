@@ -10,9 +10,10 @@ import { type Bytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';
+import { isSigned } from '../protocol/versions.ts';
 import { anchors } from '../rules/collection.ts';
 import { anchorByAuthor, type Disclosure } from '../rules/disclosure.ts';
-import { version as codec, idOf, isBodyOf, isSigned, type Kind, valueIn } from '../rules/version.ts';
+import { version as codec, idOf, isBodyOf, type Kind, valueIn } from '../rules/version.ts';
 import type { ReplicaNode } from './replica-node.ts';
 import { fetchBody, type VersionInfo } from './versions.ts';
 

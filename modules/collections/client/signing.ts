@@ -4,7 +4,8 @@ import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import type { ChainId, PublicKey } from '../../../ledger/types/ids.ts';
 import { access, accessPayload, type Claim } from '../protocol/access.ts';
-import { type Header, type Version, versionPayload } from '../rules/version.ts';
+import { versionPayload } from '../protocol/versions.ts';
+import type { Header, Version } from '../rules/version.ts';
 
 export const signAccess = <K extends SigningKey>(chainId: ChainId, claim: Claim, key: K): Signed<K, Bytes> =>
   withSignatureOf(key, accessPayload(chainId, claim), signature =>

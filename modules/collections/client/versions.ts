@@ -7,19 +7,8 @@ import { type Bytes, concatBytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../../ledger/types/ids.ts';
-import { mayWrite } from '../rules/folders.ts';
-import {
-  BYTES_PER_MS_MIN,
-  version as codec,
-  idOf,
-  isBodyOf,
-  isPurge,
-  isSigned,
-  type Kind,
-  PART_BYTES,
-  SALT_BYTES,
-  type Version,
-} from '../rules/version.ts';
+import { BYTES_PER_MS_MIN, isPurge, isSigned, mayWrite, PART_BYTES } from '../protocol/versions.ts';
+import { version as codec, idOf, isBodyOf, type Kind, SALT_BYTES, type Version } from '../rules/version.ts';
 import { badAnswer, type ReplicaNode } from './replica-node.ts';
 
 /** The node waits this long for other members, and longer by the time that a slow link takes for the body. */

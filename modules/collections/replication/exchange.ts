@@ -2,8 +2,9 @@
 import { type Bytes, concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { type Hash, isMemberId, type MemberId } from '../../../ledger/types/ids.ts';
+import { AHEAD_MS_MAX, isErasing, isPurge, isSigned } from '../protocol/versions.ts';
 import { folderOf } from '../rules/folders.ts';
-import { AHEAD_MS_MAX, idOf, isBodyOf, isErasing, isPurge, isSigned, type Version } from '../rules/version.ts';
+import { idOf, isBodyOf, type Version } from '../rules/version.ts';
 import { eraseKeys } from './erasure.ts';
 import { nodeAt } from './hash-tree.ts';
 import { answerKept } from './leaving.ts';

@@ -1,6 +1,7 @@
 /** Writes and reads for a client. Quorums count members, however many nodes each has. */
 import type { MemberId } from '../../../ledger/types/ids.ts';
-import { dotOf, type Header, isPurge } from '../rules/version.ts';
+import { dotOf, isPurge } from '../protocol/versions.ts';
+import type { Header } from '../rules/version.ts';
 import { compareWith } from './anti-entropy.ts';
 import { eraseKeys } from './erasure.ts';
 import { accept, currentIds, fetch, offer } from './exchange.ts';

@@ -4,7 +4,8 @@ import type { ModuleState } from '../../../ledger/module/operation.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { Hash, MemberId, Millis } from '../../../ledger/types/ids.ts';
-import { dotOf, type Header, isErasing, isPurge, markIn, type Version } from '../rules/version.ts';
+import { dotOf, isErasing, isPurge, markIn } from '../protocol/versions.ts';
+import type { Header, Version } from '../rules/version.ts';
 import { hasRoomFor, updateTree } from './hash-tree.ts';
 import {
   covered,

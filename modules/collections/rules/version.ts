@@ -1,7 +1,7 @@
 /** A version of a key, as its author signs it. Replicas and clients check it; the ledger sees only its id, unless it is disclosed. */
-import { sha256, sha256Hex, verify } from '#crypto';
+import { sha256Hex } from '#crypto';
 import { type Address, address } from '../../../ledger/types/address.ts';
-import { type Bytes, compareText, concatBytes, fromHex, toHex, utf8 } from '../../../ledger/types/bytes.ts';
+import { type Bytes, compareText, utf8 } from '../../../ledger/types/bytes.ts';
 import {
   ascending,
   type Codec,
@@ -22,19 +22,11 @@ import { SIGNATURE_BYTES } from '../../../ledger/types/transaction.ts';
 import { collectionName } from './collection.ts';
 
 export const VALUE_BYTES_MAX = 16 * 1024 * 1024;
-/** The most of a body in one call. */
-export const PART_BYTES = 1024 * 1024;
-/** The slowest transfer of a body that clients and replicas wait for. */
-export const BYTES_PER_MS_MIN = 64;
 /** A body is a random salt and the value, so that its hash tells nothing about a value that is easy to guess. */
 export const SALT_BYTES = 32;
 export const SESSION_BYTES = 8;
-/** The beginning of a session, by which a replica finds versions. A write with a name has the hash of that there. */
-export const MARK_BYTES = 6;
 /** The entries of a context. Older ones are left out: the versions between still name them. */
 export const CONTEXT_DOTS_MAX = 32;
-/** How far a version may be dated ahead of a replica's clock. */
-export const AHEAD_MS_MAX = 5 * 60_000;
 
 export const KEY_FORM = '1 to 200 bytes of text without control characters';
 /** Ranges instead of Unicode's categories Cc and Cs: the ledger decodes keys, and must not depend on a table. */
@@ -108,36 +100,8 @@ export const version: Codec<Version> = struct<Version>({ header, key: publicKey,
 export const idOf = (chainId: ChainId, of: Header): Hash =>
   sha256Hex(tagPrefix('quorate/collection/version/1', chainId), encode(header, of));
 
-export const versionPayload = (chainId: ChainId, of: Header): Bytes =>
-  concatBytes(tagPrefix('quorate/collection/signature/1', chainId), fromHex(idOf(chainId, of))!);
-
-/** Says nothing about whose key it is. */
-export const isSigned = (chainId: ChainId, { header, key, signature }: Version): boolean =>
-  verify(key, versionPayload(chainId, header), signature);
-
 export const isBodyOf = ({ size, digest }: Header, body: Bytes): boolean =>
   body.length === size && sha256Hex(body) === digest;
 
 /** A deletion has none. */
 export const valueIn = (body: Bytes): Bytes => body.subarray(SALT_BYTES);
-
-/** The writer contains the author, so nobody can make a dot of another. */
-export const dotOf = ({ author, session, time }: Header): Dot => ({
-  writer: toHex(sha256(utf8(author), session), 0, 16),
-  time,
-});
-
-export const markIn = ({ session }: Header): string => toHex(session, 0, MARK_BYTES);
-
-export const isErasing = ({ erasesAt }: Header, now: Millis): boolean => erasesAt !== null && erasesAt <= now;
-
-export const isPurge = ({ erasesAt }: Header): boolean => erasesAt === 0;
-
-/** The context of a write that has read these versions: their own dots, and the latest of those that they have read. */
-export function contextOf(read: readonly Header[]): Dot[] {
-  const inherited = read.flatMap(({ context }) => context).sort((a, b) => b.time - a.time);
-  const times = new Map<string, Millis>();
-  for (const { writer, time } of [...read.map(dotOf), ...inherited])
-    if (times.has(writer) || times.size < CONTEXT_DOTS_MAX) times.set(writer, Math.max(time, times.get(writer) ?? 0));
-  return Array.from(times, ([writer, time]) => ({ writer, time })).sort((a, b) => compareText(a.writer, b.writer));
-}

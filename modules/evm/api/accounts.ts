@@ -24,13 +24,13 @@ import {
   showing,
   text,
 } from '../../../node/module.ts';
+import { isBuiltIn, ledgerTokenAt } from '../queries/addresses.ts';
 import { hexOf, keylessAccountOf, LEDGER_ADDRESS } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import { balanceAt } from '../rules/payments.ts';
 import { type Hex, NATIVE_CODE } from '../rules/port.ts';
 import { PREDEPLOYS } from '../rules/predeploys.ts';
 import { accountAt, codes, evmAccounts, memberOf, nonceOf, senders, slots } from '../rules/state.ts';
-import { isBuiltIn, ledgerTokenAt } from '../rules/world.ts';
 import { type BlockReference, STATE_ERRORS, stateAt } from './block-names.ts';
 import { freeNonce } from './pool.ts';
 import type { EvmPorts } from './ports.ts';

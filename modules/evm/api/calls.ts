@@ -2,10 +2,11 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import { type CallContext, type Method, method, type ValueOf } from '../../../node/module.ts';
+import { haltMessage, revertReasonOf } from '../queries/runs.ts';
 import { hexOf } from '../rules/addresses.ts';
-import { type Execution, haltMessage } from '../rules/execution.ts';
+import type { Execution } from '../rules/execution.ts';
 import { gasLimitMin } from '../rules/gas.ts';
-import { errorOutput, revertReasonOf } from '../rules/native/abi.ts';
+import { errorOutput } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
 import { isTagOfNewest, STATE_ERRORS } from './block-names.ts';
 import { overridesObject } from './overrides.ts';

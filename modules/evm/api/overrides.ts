@@ -8,7 +8,8 @@ import { CODE_BYTES_LIMIT, parameters, parametersOf } from '../../../ledger/syst
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { fault, note, type StateVersion } from '../../../node/module.ts';
-import { bytesOf, hexOf, isPrecompile, LEDGER_ADDRESS } from '../rules/addresses.ts';
+import { isPrecompile } from '../queries/addresses.ts';
+import { bytesOf, hexOf, LEDGER_ADDRESS } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';
 import { accountsOf } from '../rules/payments.ts';
 import { type Hex, NO_ACCOUNT } from '../rules/port.ts';

@@ -19,8 +19,7 @@ import {
   text,
 } from '../../../node/module.ts';
 import { decodeEnvelope } from '../client/envelope.ts';
-import { callIn } from '../rules/call.ts';
-import { runsIn } from '../rules/events.ts';
+import { callIn, runsIn } from '../queries/runs.ts';
 import type { Execution } from '../rules/execution.ts';
 import type { Hex } from '../rules/port.ts';
 import { transact, withGasUpTo } from '../rules/transact.ts';

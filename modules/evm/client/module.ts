@@ -6,8 +6,8 @@ import type {
   RecordedOutcome,
   Subject,
 } from '../../../client/module.ts';
+import { revertReasonOf } from '../queries/runs.ts';
 import { bytesOf } from '../rules/addresses.ts';
-import { revertReasonOf } from '../rules/native/abi.ts';
 import type { Hex } from '../rules/port.ts';
 
 const TIMELESS =

@@ -5,7 +5,7 @@ import type { Receipt } from '../../../ledger/types/receipt.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { summaryOf, type Transaction } from '../../../ledger/types/transaction.ts';
 import type { BlockIndex } from '../../../node/module.ts';
-import { callIn } from '../rules/call.ts';
+import { callIn } from '../queries/runs.ts';
 import type { Hex } from '../rules/port.ts';
 
 /** The calls of a contract include its deployment. */

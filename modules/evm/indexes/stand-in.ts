@@ -11,8 +11,8 @@ import { type Bytes, concatBytes, EMPTY, utf8 } from '../../../ledger/types/byte
 import type { IdentifiedHeader } from '../../../ledger/types/header.ts';
 import type { ChainId, Hash } from '../../../ledger/types/ids.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../../ledger/types/transaction.ts';
+import { callIn } from '../queries/runs.ts';
 import { hexOf, LEDGER_ADDRESS, numericChainId } from '../rules/addresses.ts';
-import { callIn } from '../rules/call.ts';
 import type { EthereumTransaction, Hex, Message } from '../rules/port.ts';
 
 const hashOf = (bytes: Bytes): bigint => BigInt(hexOf(keccak256(bytes)));

@@ -19,8 +19,9 @@ import {
   messageOfTransact,
   type TransactPayload,
 } from '../client/messages.ts';
+import { runsIn } from '../queries/runs.ts';
 import { tokenAt } from '../rules/addresses.ts';
-import { type RecordedRun, runsIn } from '../rules/events.ts';
+import type { RecordedRun } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
 import { addressLink, etherAmount, partyLink, tokenAmount } from './links.ts';
 import { allowanceText, approvalWords, decodable, logRow, transferWords } from './logs.ts';

@@ -55,9 +55,3 @@ export function numericChainId(chainId: ChainId): number {
   if (last.chainId !== chainId) last = { chainId, number: Number.parseInt(sha256Hex(utf8(chainId)).slice(0, 12), 16) };
   return last.number;
 }
-
-/** Those of the fork Osaka. */
-export function isPrecompile(address: Hex): boolean {
-  const number = BigInt(address);
-  return (number >= 0x01n && number <= 0x11n) || number === 0x100n;
-}

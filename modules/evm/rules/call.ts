@@ -8,9 +8,9 @@ import {
 } from '../../../ledger/rules-version.ts';
 import { evmAddressOf } from '../../../ledger/system/members/alias.ts';
 import { parametersUnder } from '../../../ledger/system/validators/parameters.ts';
-import { bigUint, bytes, decodeTrusted, option, struct } from '../../../ledger/types/codec.ts';
+import { bigUint, bytes, option, struct } from '../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
-import { type Operation, TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
+import { TRANSACTION_BYTES_MAX } from '../../../ledger/types/transaction.ts';
 import { evmAddress } from './addresses.ts';
 import { emitExecution, outputText } from './events.ts';
 import { execute, FREE_WEIGHT, runWeightMax } from './execute.ts';
@@ -37,7 +37,7 @@ function budgetOf(taken: number, gasMax: number, rulesVersion: number): Budget {
   return { gasLimit: gasMax + Math.min(0, freeWeight) * GAS_PER_WEIGHT, freeWeight: Math.max(0, freeWeight) };
 }
 
-type Call = Pick<Message, 'to' | 'data' | 'value'>;
+export type Call = Pick<Message, 'to' | 'data' | 'value'>;
 
 function applyCall(context: Context, { to, data, value }: Call): Outcome {
   const { state, sender, transaction, rulesVersion } = context;
@@ -91,9 +91,3 @@ export const callWithValue = operation({
   schema: struct({ ...fields, value: bigUint(16) }),
   apply: applyCall,
 });
-
-/** What an operation of a valid transaction calls; null if it is neither of the above. */
-export function callIn({ kind, payload }: Operation): Call | null {
-  if (kind === call.kind) return { ...decodeTrusted(call.schema, payload), value: 0n };
-  return kind === callWithValue.kind ? decodeTrusted(callWithValue.schema, payload) : null;
-}

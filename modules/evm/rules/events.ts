@@ -5,9 +5,8 @@ import { ETHEREUM_HEADERS } from '../../../ledger/rules-version.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { hexOf } from './addresses.ts';
 import type { Execution } from './execution.ts';
-import { errorOutput } from './native/abi.ts';
 import type { TokenLog } from './native/token.ts';
-import { type Hex, type Message, NO_WORK_LEFT } from './port.ts';
+import type { Hex, Message } from './port.ts';
 
 /** As hex, this many bytes fit into an attribute and into the `concerns` of a refusal. */
 export const CHUNK_BYTES = 500;
@@ -79,16 +78,4 @@ export function runIn(events: readonly LedgerEvent[]): RecordedRun | null {
     else if (kind === 'evm.continued') run!.logs.at(-1)!.data += data!.slice(2);
   }
   return run;
-}
-
-/** Each call of a transaction by itself, in the order of its operations. */
-export function runsIn(events: readonly LedgerEvent[]): RecordedRun[] {
-  const starts = events.flatMap(({ kind }, at) => (kind === 'evm.executed' ? [at] : []));
-  return starts.map((start, at) => runIn(events.slice(start, starts[at + 1]))!);
-}
-
-/** What a failed run has reverted with, or else its reason as an `Error(string)`, which version 6 does not record. */
-export function failureOutputOf({ outcome, output }: Pick<RecordedRun, 'outcome' | 'output'>): Hex {
-  if (outcome === 'reverted' || output !== '0x') return output;
-  return hexOf(errorOutput(outcome === 'halted' ? 'out of gas, or an invalid instruction' : NO_WORK_LEFT));
 }

@@ -20,6 +20,3 @@ export function executionOf(message: Message, run: RunResult): Execution {
   const gasUsed = Math.max(netGas(grossGas, run.gasRefund), floorGas(message));
   return { outcome, reason, output, created, logs, grossGas, gasUsed };
 }
-
-/** The API's message for a halt. That for a revert has nothing after its reason. */
-export const haltMessage = (reason: string): string => `execution reverted: ${reason} (halted)`;

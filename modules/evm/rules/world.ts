@@ -3,7 +3,6 @@
 import { STATE_IMPORTED } from '../../../ledger/rules-version.ts';
 import type { Overlay, StateReader } from '../../../ledger/state/overlay.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
-import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import { LEDGER_ADDRESS, tokenAt, ZERO_ADDRESS } from './addresses.ts';
@@ -19,18 +18,10 @@ import { codes, evmAccounts, mayDeploy, slots, tokensByAddress } from './state.t
 export const symbolAt = (state: StateReader, rulesVersion: number, address: Hex): string | null =>
   tokenAt(address) ?? (rulesVersion < STATE_IMPORTED ? null : tokensByAddress.get(state, address));
 
-function isNative(state: StateReader, rulesVersion: number, address: Hex): boolean {
+export function isNative(state: StateReader, rulesVersion: number, address: Hex): boolean {
   const token = symbolAt(state, rulesVersion, address);
   return token === null ? address === LEDGER_ADDRESS : tokens.get(state, token) !== null;
 }
-
-/** These two are for readers outside the rules, whose accesses do not count. */
-export function ledgerTokenAt(state: StateReader, address: Hex): string | null {
-  const token = symbolAt(state, rulesVersionOf(state), address);
-  return token !== null && tokens.get(state, token) !== null ? token : null;
-}
-
-export const isBuiltIn = (state: StateReader, address: Hex): boolean => isNative(state, rulesVersionOf(state), address);
 
 export const hasCode = (state: StateReader, rulesVersion: number, address: Hex): boolean =>
   isNative(state, rulesVersion, address) || Boolean(evmAccounts.get(state, address)?.codeHash);

@@ -18,9 +18,9 @@ import {
   type ValueOf,
 } from '../../../node/module.ts';
 import { address, lower } from '../../evm/api/schemas.ts';
+import { ledgerTokenAt } from '../../evm/queries/addresses.ts';
 import { LEDGER_ADDRESS } from '../../evm/rules/addresses.ts';
 import type { Hex } from '../../evm/rules/port.ts';
-import { ledgerTokenAt } from '../../evm/rules/world.ts';
 import { builds, parts, publicationOf } from '../rules/state.ts';
 import { LEDGER_ABI, LEDGER_SOURCE, TOKEN_ABI } from './built-in.ts';
 import { abiTextOf } from './contracts.ts';

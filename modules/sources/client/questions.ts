@@ -3,7 +3,8 @@ import type { Decoded, Receipt, TransactionJson } from '../../../client/api.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { DATA_LENGTH_MAX, type Encoded, shortened } from '../../evm/client/encoded.ts';
 import { messageOf } from '../../evm/client/messages.ts';
-import { type RecordedLog, runsIn } from '../../evm/rules/events.ts';
+import { runsIn } from '../../evm/queries/runs.ts';
+import type { RecordedLog } from '../../evm/rules/events.ts';
 import type { Hex } from '../../evm/rules/port.ts';
 
 export type Question = Encoded;

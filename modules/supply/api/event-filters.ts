@@ -7,9 +7,8 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import { invalidValue, refusalFault } from '../../../node/module.ts';
 import { parseScannedId } from '../queries/barcode.ts';
-import { companyIds } from '../queries/search-terms.ts';
+import { companyIds, eventUri } from '../queries/search-terms.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../rules/epcis/epc-id.ts';
-import { eventUri } from '../rules/epcis/event-hash.ts';
 import { EVENT_TYPES } from '../rules/epcis/fields.ts';
 import {
   anyWordUri,

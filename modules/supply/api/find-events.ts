@@ -30,11 +30,12 @@ import {
   type ValueOf,
 } from '../../../node/module.ts';
 import { eventIndex } from '../indexes/event-index.ts';
+import type { RecordedContent } from '../queries/captured-events.ts';
 import { eventOf } from '../queries/events.ts';
 import { countRecalled } from '../queries/recall-ends.ts';
 import { formatDecimal } from '../rules/epcis/decimal.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
-import type { Party, Quantity, RecordedContent } from '../rules/epcis/event.ts';
+import type { Party, Quantity } from '../rules/epcis/event.ts';
 import { EVENT_TYPES } from '../rules/epcis/fields.ts';
 import { recalled } from '../rules/epcis/vocabulary.ts';
 import { itemLot } from '../rules/items/item.ts';

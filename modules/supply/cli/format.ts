@@ -28,8 +28,7 @@ import {
   recallText,
   unconfirmedMark,
 } from '../client/recalls.ts';
-import { parseScannedId } from '../queries/barcode.ts';
-import { lotNumberOf } from '../rules/epcis/epc-id.ts';
+import { lotNumberOf, parseScannedId } from '../queries/barcode.ts';
 import { NO_NAMES, namedId, nameText } from './master-data/names.ts';
 
 /** Says in a few words where something is. */

@@ -2,7 +2,7 @@
 
 import { findMatches, type Query, type RpcCall, type Searcher, type SearchMatch } from '../../../explorer/module.ts';
 import { type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { lotNumberOf } from '../rules/epcis/epc-id.ts';
+import { lotNumberOf } from '../queries/barcode.ts';
 import { isPlace } from './parts/labels.ts';
 import type { EventFilter } from './parts/links.ts';
 import { epcOf, SEARCHERS, search } from './search.ts';

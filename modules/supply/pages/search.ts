@@ -21,10 +21,10 @@ import {
   search as searchPage,
 } from '../../../explorer/module.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
-import { stripSymbology } from '../queries/barcode.ts';
+import { lotNumberOf, stripSymbology } from '../queries/barcode.ts';
 import { plainNumber } from '../queries/lots.ts';
 import { lastPart } from '../queries/search-terms.ts';
-import { CANONICAL_DOMAIN, canonicalUri, digitsOf, lotNumberOf, parseId } from '../rules/epcis/epc-id.ts';
+import { CANONICAL_DOMAIN, canonicalUri, digitsOf, parseId } from '../rules/epcis/epc-id.ts';
 import { BIZ_STEP, DISPOSITION } from '../rules/epcis/vocabulary.ts';
 import { nameSearch } from './name-search.ts';
 import { fetchIssuers, issuerOf } from './parts/issuers.ts';

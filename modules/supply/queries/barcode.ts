@@ -86,3 +86,11 @@ export function parseScannedId(text: string): Result<Id, ParseError> {
   const content = stripSymbology(text);
   return parseId(linkIn(content) ?? content);
 }
+
+const LOT = new RegExp(`^${CANONICAL_DOMAIN}01/\\d{14}/10/([^/]+)$`);
+
+/** The lot number on the label, beside the GTIN; null if the id is not a lot. */
+export function lotNumberOf(uri: string): string | null {
+  const [, number] = LOT.exec(uri) ?? [];
+  return number === undefined ? null : decodeURIComponent(number);
+}

@@ -1,11 +1,39 @@
 /** The EPCIS events of a transaction, read from its operations and its receipt. */
+
 import { assert } from '../../../ledger/types/assert.ts';
+import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
+import type { JsonObject } from '../../../ledger/types/json.ts';
 import type { LedgerEvent, Receipt } from '../../../ledger/types/receipt.ts';
 import type { Operation, TransactionBody } from '../../../ledger/types/transaction.ts';
 import { capture, isCapture } from '../rules/capture.ts';
-import { type RecordedEvent, readRecorded } from '../rules/epcis/event.ts';
+import { contentOf, type EventContent, list, open, uri, word } from '../rules/epcis/event.ts';
+import type { EventType } from '../rules/epcis/fields.ts';
+import type { Terms } from '../rules/epcis/json-ld-context.ts';
+import { tryParse } from '../rules/epcis/parse-error.ts';
+import { BUSINESS_TRANSACTION } from '../rules/epcis/vocabulary.ts';
+
+/** An order, an invoice or another business transaction. */
+export interface BusinessTransaction {
+  /** URI of the CBV, such as `…/BTT-po`; null if the event states none. */
+  readonly type: string | null;
+  readonly id: string;
+}
+
+/** The content of a recorded event, with fields that only queries use. */
+export interface RecordedContent extends EventContent {
+  readonly transactions: readonly BusinessTransaction[];
+}
+
+export interface RecordedEvent {
+  readonly bytes: Bytes;
+  readonly content: RecordedContent;
+  /** The event as captured, with its own `@context`. */
+  readonly json: JsonObject;
+  /** What the prefixes and terms in `json` stand for. */
+  readonly context: Terms;
+}
 
 export interface CapturedEvent extends RecordedEvent {
   /** Index of the operation that contains it. */
@@ -65,4 +93,27 @@ function* read(
     const { hash, declaration = null } = outcome.attributes as { hash: Hash; declaration?: Hash };
     yield { operation, hash, declaration, ...readRecorded(carried.event), ignoreFields: carried.ignoreFields };
   }
+}
+
+const transactions = (json: JsonObject, terms: Terms): readonly BusinessTransaction[] =>
+  (list(json, 'bizTransactionList') as readonly JsonObject[]).map(listed => ({
+    type: word(listed.get('type'), BUSINESS_TRANSACTION, terms),
+    id: uri(listed.get('bizTransaction'), terms),
+  }));
+
+/**
+ * Reads an event that the ledger has recorded. Skips the checks and the hash, which take most of the time, and throws
+ * if the event cannot be read.
+ */
+export function readRecorded(bytes: Bytes): RecordedEvent {
+  const read = tryParse(() => {
+    const { json, terms } = open(bytes, bytes.length, true);
+    const content = {
+      ...contentOf(json.get('type') as EventType, json, terms, true),
+      transactions: transactions(json, terms),
+    };
+    return { bytes, json, context: terms, content };
+  });
+  assert(read.ok, 'a recorded event cannot be read');
+  return read.value;
 }

@@ -1,8 +1,9 @@
 /** Finds lots by a part of their number, as far as it can be read on a damaged label. */
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { classUriOf, lotNumberOf } from '../rules/epcis/epc-id.ts';
+import { classUriOf } from '../rules/epcis/epc-id.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { segment } from '../rules/state-keys.ts';
+import { lotNumberOf } from './barcode.ts';
 import { idAfter, LAST, type Page } from './keys.ts';
 import { thingsOfClass } from './things-of-class.ts';
 

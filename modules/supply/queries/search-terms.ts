@@ -3,10 +3,11 @@
  * https://…BizStep-shipping`. A query consists of lists of terms; an event matches if it has at least one term of every
  * list. The index stores some of the terms, under fewer names.
  */
-import { CANONICAL_DOMAIN, classUriOf, type Id, lotNumberOf } from '../rules/epcis/epc-id.ts';
+import { CANONICAL_DOMAIN, classUriOf, type Id } from '../rules/epcis/epc-id.ts';
 import type { Quantity } from '../rules/epcis/event.ts';
 import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
 import { keyForm } from '../rules/epcis/gs1-keys.ts';
+import { lotNumberOf } from './barcode.ts';
 import type { CapturedEvent } from './captured-events.ts';
 
 /** The application identifiers of EPC URN schemes. */
@@ -116,4 +117,10 @@ export function indexedAs(term: string): string | null {
   if (name === 'order' || name.startsWith('bizTransaction_')) return `order ${lastPart(value)}`;
   const indexed = INDEXED.get(name);
   return indexed === undefined ? null : `${indexed} ${value}`;
+}
+
+/** Writes the name of an event as `hashUri` does if it is a hash. Returns any other name unchanged. */
+export function eventUri(name: string): string {
+  const hash = parseEventHash(name);
+  return hash === null ? name : hashUri(hash);
 }

@@ -1,5 +1,5 @@
 /** Collects the addresses and slots that a run touches (EIP-2930). */
-import { isPrecompile } from '../../rules/addresses.ts';
+import { isPrecompile } from '../../queries/addresses.ts';
 import { wordOf } from '../../rules/native/abi.ts';
 import type { Hex, Message, TracedCall, TracedStep, Tracer } from '../../rules/port.ts';
 

@@ -1,8 +1,8 @@
 /** The tree of a run's calls, as the `callTracer` of go-ethereum gives it. */
 
+import { revertReasonOf } from '../../queries/runs.ts';
 import { hexOf } from '../../rules/addresses.ts';
 import type { Execution } from '../../rules/execution.ts';
-import { revertReasonOf } from '../../rules/native/abi.ts';
 import type { Hex, Log, Message, TracedCall, TracedResult, Tracer } from '../../rules/port.ts';
 import { quantityOf } from '../schemas.ts';
 import { TraceSize } from './trace-size.ts';

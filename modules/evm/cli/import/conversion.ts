@@ -12,7 +12,8 @@ import {
 } from '../../../../ledger/system/validators/parameters.ts';
 import { type Bytes, compareText } from '../../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../../ledger/types/errors.ts';
-import { hexOf, isDeadEnd, isPrecompile, keylessAccountOf } from '../../rules/addresses.ts';
+import { isPrecompile } from '../../queries/addresses.ts';
+import { hexOf, isDeadEnd, keylessAccountOf } from '../../rules/addresses.ts';
 import type { Hex } from '../../rules/port.ts';
 import { PREDEPLOYS } from '../../rules/predeploys.ts';
 import { senders, tokenAddresses, tokensByAddress } from '../../rules/state.ts';

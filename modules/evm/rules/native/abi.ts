@@ -6,7 +6,7 @@ import { bytesOf, hexOf } from '../addresses.ts';
 import type { Hex, Log, NativeCall, NativeResult, Weigh } from '../port.ts';
 
 const WORD = 32;
-const ERROR_SELECTOR = '0x08c379a0';
+export const ERROR_SELECTOR = '0x08c379a0';
 
 export const wordOf = (value: bigint | Hex): Hex =>
   `0x${BigInt(value)
@@ -67,7 +67,7 @@ class BadArgument extends Error {}
 /** Ends a native call with {@link revert} of its message. */
 export class Reverted extends Error {}
 
-function argumentsIn(data: Bytes): Arguments {
+export function argumentsIn(data: Bytes): Arguments {
   function read(offset: bigint, length: bigint): Bytes {
     if (offset + length > data.length) throw new BadArgument();
     return data.subarray(Number(offset), Number(offset + length));
@@ -88,15 +88,6 @@ function argumentsIn(data: Bytes): Arguments {
       return text;
     },
   };
-}
-
-/** The text of an `Error(string)`; null for any other bytes. */
-export function revertReasonOf(output: Bytes): string | null {
-  try {
-    return hexOf(output.subarray(0, 4)) === ERROR_SELECTOR ? argumentsIn(output.subarray(4)).text(0) : null;
-  } catch {
-    return null;
-  }
 }
 
 export interface NativeContext

@@ -26,8 +26,8 @@ import {
 } from '../../../../node/module.ts';
 import { eventIndex } from '../../indexes/event-index.ts';
 import { supplyIndex } from '../../indexes/supply-index.ts';
+import { readRecorded } from '../../queries/captured-events.ts';
 import { heightsOf } from '../../queries/events.ts';
-import { readRecorded } from '../../rules/epcis/event.ts';
 import { EVENT_TYPES } from '../../rules/epcis/fields.ts';
 import { BIZ_STEP, DISPOSITION } from '../../rules/epcis/vocabulary.ts';
 import {

@@ -7,6 +7,7 @@ import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { mergedById } from '../../queries/master-data/vocabularies.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import {
   type Description,
@@ -16,7 +17,6 @@ import {
   fits,
   isSameDescription,
   mergeDescriptions,
-  mergedById,
   NO_DESCRIPTION,
   readElement,
   sizeOf,

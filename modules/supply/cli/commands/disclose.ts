@@ -6,7 +6,8 @@ import { fieldNames } from '../../capture/options.ts';
 import type { EventDisclosures } from '../../client/conceal.ts';
 import { disclosedNames } from '../../client/conceal.ts';
 import { parseDisclosure } from '../../client/disclosure.ts';
-import { eventUri, parseEventHash } from '../../rules/epcis/event-hash.ts';
+import { eventUri } from '../../queries/search-terms.ts';
+import { parseEventHash } from '../../rules/epcis/event-hash.ts';
 
 interface DiscloseOptions {
   readonly fields: readonly string[];

@@ -4,9 +4,9 @@ import { FaultError } from '../../../../ledger/types/errors.ts';
 import { supplyHint } from '../../capture/hints.ts';
 import { attributeNamed } from '../../capture/master-data/attributes.ts';
 import { parseScannedId } from '../../queries/barcode.ts';
-import { VOCABULARY_TYPES } from '../../queries/master-data/vocabularies.ts';
+import { mergedById, VOCABULARY_TYPES } from '../../queries/master-data/vocabularies.ts';
 import { CANONICAL_DOMAIN, type Id } from '../../rules/epcis/epc-id.ts';
-import { mergedById, type VocabularyElement } from '../../rules/master-data/describe.ts';
+import type { VocabularyElement } from '../../rules/master-data/describe.ts';
 import { cellReader } from './cells.ts';
 
 /** The words of the column `type`, with their vocabulary, and the key that mere digits are, with its length. */

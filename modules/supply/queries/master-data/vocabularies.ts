@@ -1,8 +1,10 @@
 /** Reads the master data of an EPCIS document in JSON. Clients do this before they sign anything. */
+
 import { isJsonArray, isJsonObject, type Json, type JsonObject, writeJson } from '../../../../ledger/types/json.ts';
 import { trimSpace } from '../../rules/epcis/event.ts';
 import { expandCompact, fieldIri, type Terms } from '../../rules/epcis/json-ld-context.ts';
 import type { Attribute, VocabularyElement } from '../../rules/master-data/describe.ts';
+import { mergeDescriptions, NO_DESCRIPTION } from '../../rules/master-data/describe.ts';
 
 export const CBV_ATTRIBUTES = 'urn:epcglobal:cbv:mda:';
 export const VOCABULARY_TYPES = 'urn:epcglobal:epcis:vtype:';
@@ -47,3 +49,10 @@ export const elementsIn = (vocabularyList: Json | undefined, terms: Terms): read
       children: listOf(element.get('children')).map(uriOf),
     }));
   });
+
+/** One element for each id, in the order of their first mention. */
+export const mergedById = (elements: readonly VocabularyElement[]): readonly VocabularyElement[] =>
+  [...Map.groupBy(elements, ({ id }) => id)].map(([id, same]) => ({
+    id,
+    ...same.reduce(mergeDescriptions, NO_DESCRIPTION),
+  }));

@@ -201,14 +201,6 @@ export function classUriOf(uri: string): string {
   return `${CANONICAL_DOMAIN}${ai}/${value.slice(0, keyForm(ai!)?.classLength ?? value.length)}`;
 }
 
-const LOT = new RegExp(`^${CANONICAL_DOMAIN}01/\\d{14}/10/([^/]+)$`);
-
-/** The lot number on the label, beside the GTIN; null if the id is not a lot. */
-export function lotNumberOf(uri: string): string | null {
-  const [, number] = LOT.exec(uri) ?? [];
-  return number === undefined ? null : decodeURIComponent(number);
-}
-
 /**
  * Removes duplicates and sorts by URI. If an id is listed with several lots, the same one is kept for any order of the
  * list.

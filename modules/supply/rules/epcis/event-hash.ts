@@ -293,9 +293,3 @@ export function parseEventHash(name: string): Hash | null {
   const hash = HASH_URI.exec(name)?.[1] ?? name;
   return isHash(hash) ? hash : null;
 }
-
-/** Writes the name of an event as {@link hashUri} does if it is a hash. Returns any other name unchanged. */
-export function eventUri(name: string): string {
-  const hash = parseEventHash(name);
-  return hash === null ? name : hashUri(hash);
-}

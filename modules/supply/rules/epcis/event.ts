@@ -4,7 +4,6 @@
  */
 
 import { ANY_SENSOR_WORD, READ_WIDELY, RULES_VERSION_MAX } from '../../../../ledger/rules-version.ts';
-import { assert } from '../../../../ledger/types/assert.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Result } from '../../../../ledger/types/errors.ts';
 import type { Hash, Millis } from '../../../../ledger/types/ids.ts';
@@ -42,14 +41,7 @@ import {
   type Terms,
 } from './json-ld-context.ts';
 import { fail, type ParseError, tryParse } from './parse-error.ts';
-import {
-  anyWordUri,
-  BIZ_STEP,
-  BUSINESS_TRANSACTION,
-  DISPOSITION,
-  SOURCE_DESTINATION,
-  type Vocabulary,
-} from './vocabulary.ts';
+import { anyWordUri, BIZ_STEP, DISPOSITION, SOURCE_DESTINATION, type Vocabulary } from './vocabulary.ts';
 import { weightOfJson, weightOfSorting } from './weight.ts';
 
 export type Action = 'ADD' | 'OBSERVE' | 'DELETE';
@@ -75,15 +67,8 @@ export interface Declaration {
   readonly correctives: readonly string[];
 }
 
-/** An order, an invoice or another business transaction. */
-export interface BusinessTransaction {
-  /** URI of the CBV, such as `…/BTT-po`; null if the event states none. */
-  readonly type: string | null;
-  readonly id: string;
-}
-
 /** The content of an event that the rules of the ledger and queries use. */
-interface EventContent {
+export interface EventContent {
   readonly type: EventType;
   readonly time: Millis;
   readonly action: Action | null;
@@ -109,20 +94,6 @@ interface EventContent {
   readonly lotNumber: string | null;
   /** The end of the day of `itemExpirationDate`, in UTC. */
   readonly expires: Millis | null;
-}
-
-/** The content of a recorded event, with fields that only queries use. */
-export interface RecordedContent extends EventContent {
-  readonly transactions: readonly BusinessTransaction[];
-}
-
-export interface RecordedEvent {
-  readonly bytes: Bytes;
-  readonly content: RecordedContent;
-  /** The event as captured, with its own `@context`. */
-  readonly json: JsonObject;
-  /** What the prefixes and terms in `json` stand for. */
-  readonly context: Terms;
 }
 
 export interface EpcisEvent extends EventContent {
@@ -194,24 +165,11 @@ export function readEvent(
   return read;
 }
 
-/**
- * Reads an event that the ledger has recorded. Skips the checks and the hash, which take most of the time, and throws
- * if the event cannot be read.
- */
-export function readRecorded(bytes: Bytes): RecordedEvent {
-  const read = tryParse(() => {
-    const { json, terms } = open(bytes, bytes.length, true);
-    const content = {
-      ...contentOf(json.get('type') as EventType, json, terms, true),
-      transactions: transactions(json, terms),
-    };
-    return { bytes, json, context: terms, content };
-  });
-  assert(read.ok, 'a recorded event cannot be read');
-  return read.value;
-}
-
-function open(bytes: Bytes, bytesMax: number, isWide: boolean): { readonly json: JsonObject; readonly terms: Terms } {
+export function open(
+  bytes: Bytes,
+  bytesMax: number,
+  isWide: boolean,
+): { readonly json: JsonObject; readonly terms: Terms } {
   const read = parseJson(bytes, bytesMax);
   if (!read.ok) return fail('BAD_JSON', `${read.error.reason} at ${read.error.offset}`);
   if (!isJsonObject(read.value)) return fail('BAD_EVENT', 'not an object');
@@ -259,7 +217,7 @@ function eventOf(json: JsonObject, context: HashContext): EpcisEvent {
 }
 
 /** Never change the order of these fields. If an event has two errors, every node must report the same one. */
-function contentOf(type: EventType, json: JsonObject, terms: Terms, isWide: boolean): EventContent {
+export function contentOf(type: EventType, json: JsonObject, terms: Terms, isWide: boolean): EventContent {
   return {
     type,
     time: readTime(json.get('eventTime') as string, 'eventTime'),
@@ -286,7 +244,8 @@ function contentOf(type: EventType, json: JsonObject, terms: Terms, isWide: bool
   };
 }
 
-const list = (json: JsonObject, name: string): readonly Json[] => (json.get(name) as readonly Json[] | undefined) ?? [];
+export const list = (json: JsonObject, name: string): readonly Json[] =>
+  (json.get(name) as readonly Json[] | undefined) ?? [];
 
 const id = (text: Json, at: string, terms: Terms): Id => readId(expandCompact(text as string, terms), at);
 
@@ -319,7 +278,7 @@ function parties(json: JsonObject, name: 'source' | 'destination', terms: Terms)
   }));
 }
 
-const word = (text: Json | undefined, vocabulary: Vocabulary, terms: Terms): string | null =>
+export const word = (text: Json | undefined, vocabulary: Vocabulary, terms: Terms): string | null =>
   text === undefined ? null : anyWordUri(vocabulary, expandCompact(text as string, terms));
 
 function persistentDisposition(json: Json | undefined, terms: Terms): Record<'set' | 'unset', readonly string[]> {
@@ -330,16 +289,10 @@ function persistentDisposition(json: Json | undefined, terms: Terms): Record<'se
   return { set: words('set'), unset: words('unset') };
 }
 
-const uri = (text: Json | undefined, terms: Terms): string => canonicalUri(expandCompact(text as string, terms));
+export const uri = (text: Json | undefined, terms: Terms): string => canonicalUri(expandCompact(text as string, terms));
 
 const place = (json: Json | undefined, terms: Terms): string | null =>
   isJsonObject(json) ? uri(json.get('id'), terms) : null;
-
-const transactions = (json: JsonObject, terms: Terms): readonly BusinessTransaction[] =>
-  (list(json, 'bizTransactionList') as readonly JsonObject[]).map(listed => ({
-    type: word(listed.get('type'), BUSINESS_TRANSACTION, terms),
-    id: uri(listed.get('bizTransaction'), terms),
-  }));
 
 const masterData = (ilmd: Json | undefined, field: string, terms: Terms): readonly Json[] =>
   isJsonObject(ilmd)

@@ -75,13 +75,6 @@ export function mergeDescriptions(before: Description, added: Description): Desc
   };
 }
 
-/** One element for each id, in the order of their first mention. */
-export const mergedById = (elements: readonly VocabularyElement[]): readonly VocabularyElement[] =>
-  [...Map.groupBy(elements, ({ id }) => id)].map(([id, same]) => ({
-    id,
-    ...same.reduce(mergeDescriptions, NO_DESCRIPTION),
-  }));
-
 export const sizeOf = (described: Description): number => encode(description, described).length;
 
 /** Whether the ledger can store a description. */

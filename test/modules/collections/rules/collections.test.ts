@@ -7,11 +7,11 @@ import { balanceOf } from '../../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { AHEAD_MS_MAX, mayBeFromAbsence } from '../../../../modules/collections/protocol/versions.ts';
 import { anchor } from '../../../../modules/collections/rules/anchor.ts';
 import { collections } from '../../../../modules/collections/rules/collection.ts';
-import { hasFolders, mayBeFromAbsence } from '../../../../modules/collections/rules/folders.ts';
+import { hasFolders } from '../../../../modules/collections/rules/folders.ts';
 import { consent, create, createWithFolders } from '../../../../modules/collections/rules/membership.ts';
-import { AHEAD_MS_MAX } from '../../../../modules/collections/rules/version.ts';
 import {
   alice,
   applyTransactions,

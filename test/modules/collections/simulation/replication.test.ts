@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
+import { contextOf } from '../../../../modules/collections/protocol/versions.ts';
 import { compareOnce } from '../../../../modules/collections/replication/anti-entropy.ts';
 import { eraseDue } from '../../../../modules/collections/replication/erasure.ts';
 import { accept, answer, check } from '../../../../modules/collections/replication/exchange.ts';
@@ -14,7 +15,7 @@ import {
 } from '../../../../modules/collections/replication/queries.ts';
 import { read, readAll, SIBLINGS_MAX, write } from '../../../../modules/collections/replication/quorum.ts';
 import { versionAt } from '../../../../modules/collections/replication/store.ts';
-import { CONTEXT_DOTS_MAX, contextOf, type Header } from '../../../../modules/collections/rules/version.ts';
+import { CONTEXT_DOTS_MAX, type Header } from '../../../../modules/collections/rules/version.ts';
 import { sized } from '../../../support/long.ts';
 import { type Counts, runTrial } from './trial.ts';
 import { NAME, World } from './world.ts';

@@ -4,6 +4,7 @@ import { type Bytes, compareText, concatBytes, equalBytes } from '../../../../le
 import { decode, encode } from '../../../../ledger/types/codec.ts';
 import type { Hash } from '../../../../ledger/types/ids.ts';
 import { signVersion } from '../../../../modules/collections/client/signing.ts';
+import { contextOf, dotOf, isPurge } from '../../../../modules/collections/protocol/versions.ts';
 import { accept, check } from '../../../../modules/collections/replication/exchange.ts';
 import { nodeAt } from '../../../../modules/collections/replication/hash-tree.ts';
 import { ids, sentVersion, treeNode } from '../../../../modules/collections/replication/messages.ts';
@@ -11,7 +12,7 @@ import { type Current, currentOf } from '../../../../modules/collections/replica
 import { read, write } from '../../../../modules/collections/replication/quorum.ts';
 import { partsOf } from '../../../../modules/collections/replication/store.ts';
 import { floors, usage, versions } from '../../../../modules/collections/replication/tables.ts';
-import { contextOf, dotOf, type Header, idOf, isPurge } from '../../../../modules/collections/rules/version.ts';
+import { type Header, idOf } from '../../../../modules/collections/rules/version.ts';
 import { CHAIN_ID, NAME, type Signed, type SimulatedNode, World } from './world.ts';
 
 const KEYS = ['a', 'a/b', 'c'];

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Overlay } from '../../../../ledger/state/overlay.ts';
 import { StructLogger } from '../../../../modules/evm/api/tracing/struct-logs.ts';
+import { revertReasonOf } from '../../../../modules/evm/queries/runs.ts';
 import { hexOf, ZERO_HASH } from '../../../../modules/evm/rules/addresses.ts';
 import { intrinsicGas } from '../../../../modules/evm/rules/gas.ts';
-import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
 import { StepTooHeavy } from '../../../../modules/evm/rules/port.ts';
 import { sized } from '../../../support/long.ts';
 import { COSTLY_CODE, costlyRun } from './costly-code.ts';

@@ -8,6 +8,7 @@ import { balanceOf } from '../../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../../ledger/system/tokens/transfer.ts';
 import { type Address, addressBytes, addressText } from '../../../../ledger/types/address.ts';
 import { ownArtifact } from '../../../../modules/evm/cli/artifact.ts';
+import { revertReasonOf } from '../../../../modules/evm/queries/runs.ts';
 import {
   bytesOf,
   keylessAccountOf,
@@ -17,7 +18,6 @@ import {
 } from '../../../../modules/evm/rules/addresses.ts';
 import { revoke } from '../../../../modules/evm/rules/allow.ts';
 import { link } from '../../../../modules/evm/rules/link.ts';
-import { revertReasonOf } from '../../../../modules/evm/rules/native/abi.ts';
 import type { Hex } from '../../../../modules/evm/rules/port.ts';
 import { capture } from '../../../../modules/supply/rules/capture.ts';
 import { alice, bob, clerk, key, op, type TestAccount } from '../../../unit/ledger/fixtures.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { registerPrefix } from '../../../../ledger/system/members/prefixes.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
-import { readRecorded } from '../../../../modules/supply/rules/epcis/event.ts';
+import { readRecorded } from '../../../../modules/supply/queries/captured-events.ts';
 import { commission, declared, inspect, observePacked, ship, transform } from './event-builders.ts';
 import { code, createSupplyLedger, EXAMPLE_CONTEXT, type Fields, hashOf, type Result, read, stock } from './harness.ts';
 import { amount, BETA, FOREIGN, FOREIGN_LOT, PREFIXES, SERIAL, to } from './ids.ts';

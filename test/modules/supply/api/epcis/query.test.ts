@@ -6,8 +6,8 @@ import { runToCompletion } from '../../../../../ledger/types/support/coroutine.t
 import { parametersOf, parseQuery } from '../../../../../modules/supply/api/epcis/query.ts';
 import { splitDocument } from '../../../../../modules/supply/client/epcis-document.ts';
 import type { CapturedEvent } from '../../../../../modules/supply/queries/captured-events.ts';
+import { readRecorded } from '../../../../../modules/supply/queries/captured-events.ts';
 import { capture } from '../../../../../modules/supply/rules/capture.ts';
-import { readRecorded } from '../../../../../modules/supply/rules/epcis/event.ts';
 import { SHARED_FOLDER, VECTORS } from '../../../../support/shared-vectors.ts';
 import { alice, op, transaction } from '../../../../unit/ledger/fixtures.ts';
 import { inspect } from '../../rules/event-builders.ts';
