@@ -8,25 +8,45 @@ import type { LedgerRefusal } from '../../server/errors.ts';
 import type { CallerId } from '../../server/scheduling/caller.ts';
 import type { Bottleneck } from './bottleneck.ts';
 
-export interface ClientSource {
-  readonly type: 'client';
+/** Who has sent a batch, and what follows from that for the stages that clients and peers share. */
+export interface Source {
+  /** A client, or the member whose node it is. */
   readonly caller: CallerId;
+  /** The scheduler's class for its work. */
+  readonly work: 'call' | 'peerBatch';
+  /** How many transactions count against the caller's share of the backlog while the batch pauses. */
+  readonly backlog: number;
   /** How much may wait for a block before its transactions are refused, by the cost of their signatures. */
   readonly backlogMax: number;
   /** Whether each transaction came in a request of its own. */
   readonly areSingles: boolean;
+  /** Whether it is told the first reason for each refusal. If not, checks end as soon as the outcome is certain. */
+  readonly wantsReasons: boolean;
+  /** The most transactions that are checked before other work may run. */
+  readonly sliceLength: number;
 }
 
-interface PeerSource {
-  readonly type: 'peer';
-  /** The member whose node it is. */
-  readonly caller: CallerId;
-  /** Whether new transactions enter the pool on its word. Whoever builds a block with them verifies them. */
-  readonly isTrusted: boolean;
-}
+export const clientSource = (caller: CallerId, count: number, backlogMax: number, areSingles: boolean): Source => ({
+  caller,
+  work: 'call',
+  backlog: count,
+  backlogMax,
+  areSingles,
+  wantsReasons: true,
+  sliceLength: Number.POSITIVE_INFINITY,
+});
 
-/** Who has sent a batch. */
-export type Source = ClientSource | PeerSource;
+export const peerSource = (member: CallerId): Source => ({
+  caller: member,
+  work: 'peerBatch',
+  // Peers are limited by their share of the verifier instead.
+  backlog: 0,
+  backlogMax: Number.POSITIVE_INFINITY,
+  areSingles: false,
+  wantsReasons: false,
+  // Votes come over the same connections as batches, and must not wait for whole ones.
+  sliceLength: BATCH_SLICE,
+});
 
 export type Decision =
   | { readonly type: 'admitted' }

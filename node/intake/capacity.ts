@@ -75,7 +75,7 @@ export class Capacity {
 
   /** Judges a single transaction, once its sender is known. Returns null if there is capacity for it. */
   decide(source: Source, candidate: IdentifiedTransaction, sender: Sender, context: AdmissionContext): Decision | null {
-    if (source.type === 'client' && this.#isCrowding(sender, source.backlogMax)) {
+    if (this.#isCrowding(sender, source.backlogMax)) {
       const isExempt = source.areSingles && this.#mayExceedShare(sender, summaryOf(candidate));
       if (!isExempt) return { type: 'busy', bottleneck: 'blocks' };
     }
@@ -83,16 +83,11 @@ export class Capacity {
     return refusal && { type: 'refused', refusal };
   }
 
-  /** Counts `count` transactions of a client against the backlog until `pause` has ended. */
-  async whileChecking(
-    { type, caller }: Pick<Source, 'type' | 'caller'>,
-    count: number,
-    pause: Promise<unknown>,
-  ): Promise<void> {
-    const counted = type === 'client' ? count : 0;
-    this.checking.add(caller, counted);
+  /** Counts `count` transactions of a caller against the backlog until `pause` has ended. */
+  async whileChecking(caller: CallerId, count: number, pause: Promise<unknown>): Promise<void> {
+    this.checking.add(caller, count);
     await pause;
-    this.checking.add(caller, -counted);
+    this.checking.add(caller, -count);
   }
 
   #availableTo(caller: CallerId, max: number): number {

@@ -15,8 +15,8 @@ import { fault, refusalFault } from '../../server/errors.ts';
 import type { CallerId } from '../../server/scheduling/caller.ts';
 import { toBase64 } from '../json.ts';
 import type { Verdict } from '../network/transport.ts';
-import { verifyTransactions } from '../signatures/client-signatures.ts';
-import { decodeBatch, type Entry, type Source } from './batch.ts';
+import { type Verification, verifyTransactions } from '../signatures/client-signatures.ts';
+import { clientSource, decodeBatch, type Entry, peerSource } from './batch.ts';
 import { type Bottleneck, busy } from './bottleneck.ts';
 import { Capacity, type CapacityPorts } from './capacity.ts';
 import {
@@ -153,12 +153,8 @@ export class Intake {
     const context = this.#ports.admissionContext();
     const form = checkForm(rules, context, transaction);
     if (!form.ok) return err(refusalFault(form.error));
-    const { rulesVersion } = context;
-    const verdicts = await verifyTransactions(verifier, rules, [transaction], {
-      priority: 'client',
-      caller,
-      rulesVersion,
-    });
+    const job: Verification = { priority: 'client', caller, rulesVersion: context.rulesVersion };
+    const verdicts = await verifyTransactions(verifier, rules, [transaction], job);
     const verdict = verdicts?.[0] ?? null;
     if (verdict === null) return err(busy('signatures'));
     return verdict ? ok(transaction) : err(badSignature(transaction));
@@ -176,8 +172,7 @@ export class Intake {
     while (slices.shouldYield()) await slices.nextSlice();
     // A leader verifies at once, because it has to do so for its block anyway.
     const isTrusted = trustsMembers && !isLeader();
-    const source: Source = { type: 'peer', caller: member, isTrusted };
-    const batch = await this.#pipeline.admit(source, decodeBatch(encodings.value), encodings.value.length);
+    const batch = await this.#pipeline.admitFromPeer(peerSource(member), decodeBatch(encodings.value), isTrusted);
     if (!batch.every(entry => entry.transaction !== null)) return 'reject';
     let verdict: Verdict = 'accept';
     for (const { transaction, decision, isVerified } of batch) {
@@ -197,15 +192,10 @@ export class Intake {
     caller: CallerId,
     areSingles: boolean,
   ): Promise<readonly Admission[]> {
-    const source: Source = {
-      type: 'client',
-      caller,
-      backlogMax: this.#ports.backlogMax(),
-      areSingles,
-    };
-    const batch = await this.#pipeline.admit(source, entries, count);
+    const source = clientSource(caller, count, this.#ports.backlogMax(), areSingles);
+    const batch = await this.#pipeline.admitFromClient(source, entries);
     const answers: Admission[] = [];
-    await this.#pipeline.run(source, batch.length, this.#answerAll(batch, areSingles, answers));
+    await this.#pipeline.run(source, this.#answerAll(batch, areSingles, answers));
     return answers;
   }
 
@@ -237,8 +227,7 @@ export class Intake {
       case 'orphaned':
         return this.#refused(decision.fault);
       case 'busy':
-        if (!busyFaults.has(decision.bottleneck)) busyFaults.set(decision.bottleneck, busy(decision.bottleneck));
-        return this.#refused(busyFaults.get(decision.bottleneck)!);
+        return this.#refused(busyFaults.getOrInsertComputed(decision.bottleneck, busy));
       case 'refused': {
         const final = lookUpReceipt(transaction.id, decision.refusal);
         if (final === null) return this.#refused(this.outcomes.refusalOf(transaction, decision.refusal));

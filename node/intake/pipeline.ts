@@ -21,7 +21,7 @@ import { encodeTransaction, type IdentifiedTransaction, summaryOf } from '../../
 import type { Scheduler } from '../../server/scheduling/scheduler.ts';
 import { type Verification, verifyTransactions } from '../signatures/client-signatures.ts';
 import type { SignatureVerdict, Verifier } from '../signatures/verifier.ts';
-import { BATCH_SLICE, type Candidate, type Decision, type Entry, type Source, undecided } from './batch.ts';
+import { type Candidate, type Decision, type Entry, type Source, undecided } from './batch.ts';
 import type { Capacity } from './capacity.ts';
 import type { Outcomes } from './outcomes.ts';
 import type { Pacer } from './pacer.ts';
@@ -32,8 +32,6 @@ export const SLICE_BYTES = 512 * 1024;
 /** A sender that is not in memory takes two reads from the disk, so a slice of a fixed size could take seconds. */
 const SLICE_MS_MAX = 50;
 const TRANSACTIONS_PER_CLOCK_READING = 16;
-
-const WORK = { client: 'call', peer: 'peerBatch' } as const;
 
 const ADMITTED: Decision = { type: 'admitted' };
 const WAITING: Decision = { type: 'waiting' };
@@ -80,41 +78,51 @@ export class Pipeline {
   }
 
   /**
-   * Takes `count` entries through all stages, and returns them with their decisions. Unless it has to pause, their
+   * Takes a client's entries through all stages, and returns them with their decisions. Unless it has to pause, their
    * signatures are in the verifier's queue when it returns its promise, where the next check of capacity finds them.
    */
-  async admit(source: Source, entries: Iterable<Entry>, count: number): Promise<readonly Entry[]> {
+  async admitFromClient(source: Source, entries: Iterable<Entry>): Promise<readonly Entry[]> {
     const checkedIn = this.#ports.admissionContext();
     const batch: Entry[] = [];
     const checks = this.#check(source, entries, checkedIn, batch);
-    while (this.#runSlice(source, checks)) await this.#pause(source, count);
-    // No honest node sends a malformed transaction, so the rest of its batch gets no more time.
-    if (source.type === 'peer' && batch.at(-1)?.transaction === null) return batch;
-    await this.#verify(source, undecided(batch), checkedIn);
-    if (source.type === 'peer') this.#addToPool(source, undecided(batch), checkedIn);
-    else {
-      await this.run(source, count, this.#checkDependencies(undecided(batch)));
-      await this.#pace(source, undecided(batch), checkedIn);
-    }
+    while (this.#runSlice(source, checks)) await this.#pause(source);
+    const due = undecided(batch).filter(each => !each.isVerified);
+    await this.#verifyForClient(source, due, checkedIn);
+    await this.run(source, this.#checkDependencies(undecided(batch)));
+    await this.#pace(source, undecided(batch), checkedIn);
     return batch;
   }
 
-  /** Runs a stage for `count` entries, and lets other work run where it yields. */
-  async run(source: Source, count: number, stage: Coroutine<void>): Promise<void> {
-    while (this.#runSlice(source, stage)) await this.#pause(source, count);
+  /** The same for a peer. If it `isTrusted`, whoever builds a block with its transactions verifies them. */
+  async admitFromPeer(source: Source, entries: Iterable<Entry>, isTrusted: boolean): Promise<readonly Entry[]> {
+    const checkedIn = this.#ports.admissionContext();
+    const batch: Entry[] = [];
+    const checks = this.#check(source, entries, checkedIn, batch);
+    while (this.#runSlice(source, checks)) await this.#pause(source);
+    // No honest node sends a malformed transaction, so the rest of its batch gets no more time.
+    if (batch.at(-1)?.transaction === null) return batch;
+    // The rival of a transaction in the pool is always verified, so that only a valid one replaces it.
+    const due = undecided(batch).filter(each => !isTrusted || this.#ports.pool.hasRival(each.transaction));
+    await this.#verifyForPeer(source, due, checkedIn);
+    this.#addToPool(undecided(batch), checkedIn);
+    return batch;
+  }
+
+  /** Runs a stage, and lets other work run where it yields. */
+  async run(source: Source, stage: Coroutine<void>): Promise<void> {
+    while (this.#runSlice(source, stage)) await this.#pause(source);
   }
 
   /** Returns whether the stage has to pause before it ends. */
   #runSlice(source: Source, stage: Coroutine<void>): boolean {
-    const slices = this.#ports.scheduler.slicesOf(WORK[source.type]);
+    const slices = this.#ports.scheduler.slicesOf(source.work);
     while (!stage.next().done) if (slices.shouldYield()) return true;
     return false;
   }
 
-  async #pause(source: Source, count: number): Promise<void> {
-    const { scheduler, capacity } = this.#ports;
-    const slices = scheduler.slicesOf(WORK[source.type]);
-    do await capacity.whileChecking(source, count, slices.nextSlice({ caller: source.caller }));
+  async #pause({ caller, work, backlog }: Source): Promise<void> {
+    const slices = this.#ports.scheduler.slicesOf(work);
+    do await this.#ports.capacity.whileChecking(caller, backlog, slices.nextSlice({ caller }));
     while (slices.shouldYield());
   }
 
@@ -126,18 +134,16 @@ export class Pipeline {
     for (const entry of entries) {
       batch.push(entry);
       if (entry.transaction === null) {
-        if (source.type === 'peer') return;
+        if (!source.wantsReasons) return;
         yield;
         continue;
       }
       const { transaction } = entry;
       // The check of capacity has assumed a cost of 1 for each.
-      const isTooCostly = source.type === 'client' && extraCost >= source.backlogMax;
-      entry.decision = isTooCostly ? UNCHECKED : this.#decide(source, transaction, context);
+      entry.decision = extraCost >= source.backlogMax ? UNCHECKED : this.#decide(source, transaction, context);
       if (entry.decision === null) extraCost += summaryOf(transaction).signatureCost - 1;
       sliceBytes += transaction.size;
-      // Votes come over the same connections as the batches of peers, and must not wait for whole ones.
-      if (sliceBytes >= SLICE_BYTES || (source.type === 'peer' && batch.length % BATCH_SLICE === 0)) {
+      if (sliceBytes >= SLICE_BYTES || batch.length % source.sliceLength === 0) {
         yield;
         sliceBytes = 0;
         isOverrun = watchOverrun();
@@ -148,10 +154,9 @@ export class Pipeline {
   /** Returns null if only the signatures are left to check. */
   #decide(source: Source, transaction: IdentifiedTransaction, context: AdmissionContext): Decision | null {
     const { rules, pool, capacity } = this.#ports;
-    const isFromPeer = source.type === 'peer';
     const pooled = pool.get(transaction.id);
     if (pooled !== null) {
-      const isRepeated = isFromPeer && pooled.signaturesHash === transaction.signaturesHash;
+      const isRepeated = !source.wantsReasons && pooled.signaturesHash === transaction.signaturesHash;
       if (isRepeated || pool.isSigned(context, transaction.id)) return WAITING;
     }
     const sender = checkAgainstState(rules, context, transaction);
@@ -159,37 +164,43 @@ export class Pipeline {
       ? capacity.decide(source, transaction, sender.value, context)
       : { type: 'refused', refusal: sender.error };
     // Checking the form decodes the payloads. It is worth that only to admit, or to tell a client the first reason.
-    if (decision !== null && (isFromPeer || (!sender.ok && sender.error.code === 'DUPLICATE'))) return decision;
+    if (decision !== null && (!source.wantsReasons || (!sender.ok && sender.error.code === 'DUPLICATE')))
+      return decision;
     const form = checkForm(rules, context, transaction);
     return form.ok ? decision : { type: 'refused', refusal: form.error };
   }
 
-  async #verify(source: Source, candidates: readonly Candidate[], checkedIn: AdmissionContext): Promise<void> {
-    const { rules, pool, verifier, peerSignatures, admissionContext, arrived } = this.#ports;
-    const isTrusted = source.type === 'peer' && source.isTrusted;
-    // The rival of a transaction in the pool is always verified, so that only a valid one replaces it.
-    const due = candidates.filter(each => !each.isVerified && (!isTrusted || pool.hasRival(each.transaction)));
+  async #verifyForClient({ caller }: Source, due: readonly Candidate[], checkedIn: AdmissionContext): Promise<void> {
     if (due.length === 0) return;
+    const { rules, verifier } = this.#ports;
+    const job: Verification = { priority: 'client', caller, rulesVersion: checkedIn.rulesVersion };
+    this.#applyVerdicts(due, await verifyTransactions(verifier, rules, transactionsOf(due), job));
+  }
+
+  /** While a peer's transactions wait for the verifier, blocks can already be completed with them. */
+  async #verifyForPeer({ caller }: Source, due: readonly Candidate[], checkedIn: AdmissionContext): Promise<void> {
+    if (due.length === 0) return;
+    const { rules, verifier, peerSignatures, admissionContext, arrived } = this.#ports;
     const transactions = transactionsOf(due);
-    const isFromPeer = source.type === 'peer';
     // Without this, a node that has fallen behind spends its time on what blocks have recorded, and stays behind.
     function isStale(transaction: IdentifiedTransaction): boolean {
       if (peerSignatures.isVerified(transaction)) return true;
       const context = refreshContext(checkedIn, admissionContext());
       return context !== checkedIn && isDuplicate(rules, context, transaction);
     }
-    if (isFromPeer) {
-      peerSignatures.add(transactions);
-      arrived(transactions);
-    }
-    const { rulesVersion } = checkedIn;
-    const job = { priority: source.type, caller: source.caller, rulesVersion, ...(isFromPeer && { isStale }) };
+    peerSignatures.add(transactions);
+    arrived(transactions);
+    const job: Verification = { priority: 'peer', caller, rulesVersion: checkedIn.rulesVersion, isStale };
     const found = await verifyTransactions(verifier, rules, transactions, job);
-    const verdicts = isFromPeer && found?.includes(false) ? await this.#excuse(transactions, found, job) : found;
-    if (isFromPeer) peerSignatures.delete(transactions);
+    const verdicts = found?.includes(false) ? await this.#excuse(transactions, found, job) : found;
+    peerSignatures.delete(transactions);
+    this.#applyVerdicts(due, verdicts);
+  }
+
+  #applyVerdicts(due: readonly Candidate[], verdicts: readonly SignatureVerdict[] | null): void {
     for (const [at, candidate] of due.entries()) {
       const verdict = verdicts?.[at] ?? null;
-      candidate.isVerified = verdict ?? peerSignatures.isVerified(candidate.transaction);
+      candidate.isVerified = verdict ?? this.#ports.peerSignatures.isVerified(candidate.transaction);
       if (!candidate.isVerified) candidate.decision = verdict === null ? UNCHECKED : FORGED;
     }
   }
@@ -204,8 +215,8 @@ export class Pipeline {
     const { rules, verifier } = this.#ports;
     const refused = transactions.filter((_, at) => verdicts[at] === false);
     const later = await verifyTransactions(verifier, rules, refused, { ...job, rulesVersion: SIGNATURES_COFACTORED });
-    let at = 0;
-    return verdicts.map(verdict => (verdict === false && later?.[at++] !== false ? null : verdict));
+    const maybeValidLater = new Set(refused.filter((_, at) => later?.[at] !== false));
+    return transactions.map((transaction, at) => (maybeValidLater.has(transaction) ? null : verdicts[at]!));
   }
 
   *#checkDependencies(candidates: readonly Candidate[]): Coroutine<void> {
@@ -224,20 +235,20 @@ export class Pipeline {
 
   /** Adds a client's transactions to the pool as fast as they can be sent on. */
   async #pace(source: Source, candidates: Candidate[], checkedIn: AdmissionContext): Promise<void> {
-    const { pacer } = this.#ports;
+    const { pacer, broadcast } = this.#ports;
     const since = performance.now();
     while (candidates.length > 0) {
       const transactions = transactionsOf(candidates);
       const count = pacer.fitting(transactions) || (await pacer.waitForCapacity(source.caller, transactions, since));
       if (count === 0) break;
-      this.#addToPool(source, candidates.splice(0, count), checkedIn);
+      this.#addToPool(candidates.splice(0, count), checkedIn, broadcast);
     }
     for (const candidate of candidates) candidate.decision = UNSENT;
   }
 
-  #addToPool(source: Source, candidates: readonly Candidate[], checkedIn: AdmissionContext): void {
+  #addToPool(candidates: readonly Candidate[], checkedIn: AdmissionContext, broadcast?: (bytes: Bytes) => void): void {
     if (candidates.length === 0) return;
-    const { pool, broadcast, arrived } = this.#ports;
+    const { pool, arrived } = this.#ports;
     const now = this.#ports.now();
     // Blocks may have become final since the check.
     const context = refreshContext(checkedIn, this.#ports.admissionContext());
@@ -245,7 +256,7 @@ export class Pipeline {
       const { transaction } = candidate;
       const add = candidate.isVerified ? pool.admit : pool.admitUnverified;
       const added = add(now, context, transaction, checkedIn);
-      if (added.ok && source.type === 'client') broadcast(encodeTransaction(transaction));
+      if (added.ok) broadcast?.(encodeTransaction(transaction));
       const isInPool = added.ok || added.error.code === 'ALREADY_WAITING';
       candidate.decision = isInPool ? ADMITTED : { type: 'refused', refusal: added.error };
     }

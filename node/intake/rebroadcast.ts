@@ -58,6 +58,23 @@ export interface Rebroadcast {
   stop(): void;
 }
 
+/** Invalid transactions must not circulate for ever. Returns null if the verifier is busy. */
+async function validOf(ports: RebroadcastPorts, batch: Batch): Promise<Batch | null> {
+  const invalid = await ports.verify(batch);
+  return invalid && batch.filter(({ id }) => !invalid.has(id));
+}
+
+/**
+ * Whether the leader or half of the connected validators may have missed what this node sent at that time. A
+ * connection counts only after a tick, in which the others can follow.
+ */
+function hasReconnectedSince(ports: RebroadcastPorts, time: Millis): boolean {
+  const isLater = (age: Millis | null): boolean => age !== null && age >= REBROADCAST_MS && age < ports.now() - time;
+  const ages = ports.connectionAges();
+  const later = ages.filter(isLater);
+  return isLater(ports.leaderConnectionAge()) || (later.length > 0 && 2 * later.length >= ages.length);
+}
+
 /**
  * Once in each {@link REBROADCAST_MS}, looks for transactions that were next in line the time before and are still
  * waiting. Broadcasts them, less and less often; or the whole pool if the leader or half of the validators are newly
@@ -74,10 +91,7 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
   let batchSentAt = Number.NEGATIVE_INFINITY;
   /** When the last complete transmission of the pool began. */
   let poolSentAt = Number.NEGATIVE_INFINITY;
-  /**
-   * When the whole pool may be sent again. No other begins before this time. Without it, a validator that keeps
-   * reconnecting fills the link.
-   */
+  /** When the whole pool may be sent again. Without it, a validator that keeps reconnecting fills the link. */
   let poolDueAt = Number.NEGATIVE_INFINITY;
 
   const isWaiting = (transaction: IdentifiedTransaction): boolean => pool.get(transaction.id) === transaction;
@@ -91,25 +105,8 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     noteNextInLine();
   }
 
-  /** Invalid transactions must not circulate for ever. Returns null if the verifier is busy. */
-  async function validOf(batch: Batch): Promise<Batch | null> {
-    const invalid = await ports.verify(batch);
-    return invalid && batch.filter(({ id }) => !invalid.has(id));
-  }
-
   function publish(batch: Batch): void {
     if (batch.length > 0 && !stopped) ports.publish(encode(transactionBatch, batch.map(encodeTransaction)));
-  }
-
-  /**
-   * Whether the leader or half of the connected validators may have missed what this node sent at that time. A
-   * connection counts only after a tick, in which the others can follow.
-   */
-  function hasReconnectedSince(time: Millis): boolean {
-    const isLater = (age: Millis | null): boolean => age !== null && age >= REBROADCAST_MS && age < now() - time;
-    const ages = ports.connectionAges();
-    const later = ages.filter(isLater);
-    return isLater(ports.leaderConnectionAge()) || (later.length > 0 && 2 * later.length >= ages.length);
   }
 
   /** There is no pause once the last batch is recorded: transactions that were lost together are all equally old. */
@@ -119,7 +116,7 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
   /** Shares the link like one more client. Returns false if that or the verifier is too busy. */
   async function sendPool(): Promise<boolean> {
     for (const batch of nextBatches(pool, Number.POSITIVE_INFINITY)) {
-      let rest = await validOf(batch.filter(isWaiting));
+      let rest = await validOf(ports, batch.filter(isWaiting));
       if (rest === null || stopped) return false;
       while (rest.length > 0) {
         const count: number = pacer.fitting(rest) || (await pacer.waitForCapacity(null, rest, performance.now()));
@@ -141,7 +138,7 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     const waitedMs = time - since;
     // On a full link transactions are late rather than lost.
     if (waitedMs < (pacer.isFull() ? REBROADCAST_MS_MAX : REBROADCAST_MS)) return;
-    if (time >= poolDueAt && hasReconnectedSince(Math.max(since, poolSentAt))) {
+    if (time >= poolDueAt && hasReconnectedSince(ports, Math.max(since, poolSentAt))) {
       poolDueAt = Number.POSITIVE_INFINITY;
       if (await sendPool()) poolSentAt = time;
       poolDueAt = now() + REBROADCAST_MS_MAX;
@@ -154,11 +151,10 @@ export function startRebroadcast(pool: Mempool, ports: RebroadcastPorts): Rebroa
     sentBatch = due.map(entry => entry.transaction);
     for (const transaction of sentBatch) served.add(memberOf(transaction));
     noteNextInLine();
-    publish((await validOf(sentBatch)) ?? []);
+    publish((await validOf(ports, sentBatch)) ?? []);
   }
 
-  const timer = setInterval(() => tick().catch(ports.fatal), REBROADCAST_MS);
-  timer.unref();
+  const timer = setInterval(() => tick().catch(ports.fatal), REBROADCAST_MS).unref();
   return {
     noteRepeated(id) {
       const waiting = nextInLine.get(id);

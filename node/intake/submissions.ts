@@ -54,8 +54,7 @@ export function joinSubmissions({ capacity, verifier, pacer, admit }: Submission
 
   /** A caller's transactions must not overtake the one that it has in the shared queue. */
   const admitInOrder: SubmissionPorts['admit'] = async (entries, count, caller, areSingles) => {
-    if (sharing.has(caller))
-      await capacity.whileChecking({ type: 'client', caller }, count, Promise.allSettled([sharing.get(caller)]));
+    if (sharing.has(caller)) await capacity.whileChecking(caller, count, Promise.allSettled([sharing.get(caller)]));
     return admit(entries, count, caller, areSingles);
   };
 
