@@ -50,7 +50,7 @@ export interface SignerPorts extends Pick<SigningQueuePorts, 'chainId'> {
 
 export function openSigner(ports: SignerPorts): Signer {
   const { self, key, chainId, nodeKey } = ports;
-  if (!('secret' in key)) return connectSigner(ports, key);
+  if (!('secret' in key)) return new RemoteSigner(ports, key);
   return {
     self,
     sign: (payload, signed) => signed(sign(key, payload)),
@@ -81,152 +81,177 @@ export interface Extension {
   lost(): void;
 }
 
-export interface RemoteSigner extends Signer {
-  /** Sends a frame of the extension, in order with the payloads that are being signed. */
-  request(frame: Bytes, answered: (value: Bytes) => void): void;
-  /** Sends a last frame, and connects anew. */
-  hangUp(frame: Bytes): void;
-}
+/** `fault`: why the last connection was lost. It stands until the signer has authorised this node again. */
+type State =
+  | { readonly type: 'connecting'; readonly fault: string }
+  | { readonly type: 'signing'; readonly enqueue: Sign }
+  /** The connection has been given up, and its socket is closing. */
+  | { readonly type: 'lost'; readonly fault: string }
+  | { readonly type: 'waiting'; readonly fault: string; readonly retry: NodeJS.Timeout }
+  | { readonly type: 'closed'; readonly fault: string };
 
 const NOT_ANSWERED = 'it has not answered yet';
+const CLOSED = 'it has closed the connection';
 
 /** Keeps a connection with the signer, and opens it again whenever it is lost. */
-export function connectSigner(ports: SignerPorts, address: SignerAddress, extension?: Extension): RemoteSigner {
-  const { self, chainId, log, bound, signerAnswered, refused } = ports;
-  const authorisation = bindingPayload(chainId, publicKeyOf(ports.nodeKey));
-  const signer = signerAddressText(address);
-  let socket: Socket;
-  let enqueue: Sign;
-  let retry: NodeJS.Timeout | undefined;
+export class RemoteSigner implements Signer {
+  readonly self: NodeId;
+  binding: Hello['validator'] = null;
+  readonly #ports: SignerPorts;
+  readonly #address: SignerAddress;
+  readonly #extension: Extension | undefined;
+  readonly #authorisation: Bytes;
+  readonly #watch = setInterval(() => this.#checkAnswers(), ANSWER_MS_MAX);
+  #state: State = { type: 'connecting', fault: NOT_ANSWERED };
+  #socket: Socket;
   /** What the signer has not answered yet, in order. The first answer on a connection is its greeting. */
-  let requests: Request[] = [];
-  let fault: string | null = NOT_ANSWERED;
-  let loggedFault: string | null = null;
-  let binding: Hello['validator'] = null;
-  let closed = false;
+  #requests: Request[] = [];
+  /** The first of them at the last check. */
+  #oldest: Request | undefined;
+  #loggedFault: string | null = null;
+
+  constructor(ports: SignerPorts, address: SignerAddress, extension?: Extension) {
+    this.self = ports.self;
+    this.#ports = ports;
+    this.#address = address;
+    this.#extension = extension;
+    this.#authorisation = bindingPayload(ports.chainId, publicKeyOf(ports.nodeKey));
+    this.#socket = this.#connect();
+  }
+
+  get fault(): string | null {
+    return this.#state.type === 'signing' ? null : this.#state.fault;
+  }
+
+  readonly sign: Sign = (payload, signed, audience) => {
+    if (this.#state.type === 'signing') this.#state.enqueue(payload, signed, audience);
+  };
+
+  signDeclaration(body: TransactionBody, answered: (signature: Result<Bytes, string>) => void): void {
+    if (this.#state.type !== 'signing') return;
+    const signed = (signature: Bytes): void => answered(ok(signature));
+    this.#ask(signedBytesOf(body), signed, reason => answered(err(reason)), declarationRequest(body));
+  }
+
+  /** Sends a frame, in order with the payloads that are being signed. */
+  request(frame: Bytes, answered: Request['answered'], refused = this.#lose, length: Request['length'] = null): void {
+    this.#requests.push({ length, answered, refused });
+    this.#socket.write(encodeFrames([frame]));
+  }
+
+  /** Sends a last frame, and connects anew. */
+  hangUp(frame: Bytes): void {
+    if (this.#state.type !== 'signing') return;
+    this.#requests = [];
+    this.#state = { type: 'lost', fault: NOT_ANSWERED };
+    this.#socket.end(encodeFrames([frame])).destroySoon();
+    this.#extension?.lost();
+  }
+
+  readonly close = (): void => {
+    clearInterval(this.#watch);
+    if (this.#state.type === 'waiting') clearTimeout(this.#state.retry);
+    this.#state = { type: 'closed', fault: this.fault ?? CLOSED };
+    this.#socket.destroy();
+  };
+
+  #connect(): Socket {
+    const reader = createFrameReader(this.#extension?.frameBytesMax ?? FRAME_BYTES_MAX);
+    const key = encode(publicKey, this.self);
+    const greeted = (offered: Bytes): void =>
+      equalBytes(offered, key) ? this.#greet() : this.#lose('it has another key than validator.signer names');
+    this.#requests = [{ length: key.length, answered: greeted, refused: this.#lose }];
+    const socket = connect(this.#address).setNoDelay();
+    socket.on('data', (chunk: Buffer) => {
+      reader.push(chunk);
+      for (let frame = reader.next(); frame !== null && socket.writable; frame = reader.next()) this.#take(frame);
+      if (reader.isTooLarge) this.#lose('its answer is too long');
+    });
+    socket.on('error', error => this.#lose(error.message));
+    socket.on('close', () => this.#connectLater());
+    return socket;
+  }
+
+  #connectLater(): void {
+    if (this.#state.type === 'signing') this.#lose(CLOSED);
+    if (this.#state.type === 'closed') return;
+    const fault = this.fault!;
+    const retry = setTimeout(() => {
+      this.#state = { type: 'connecting', fault };
+      this.#socket = this.#connect();
+    }, RETRY_MS);
+    this.#state = { type: 'waiting', fault, retry };
+  }
 
   /** Gives up the connection. The engine repeats the messages that still matter. */
-  function lose(reason: string): void {
-    requests = [];
-    fault = reason;
-    socket.destroy();
-    extension?.lost();
-    if (closed || loggedFault === reason) return;
-    loggedFault = reason;
-    log.warn({ signer, reason }, 'the signer does not sign: this validator does not vote until it does');
+  readonly #lose = (reason: string): void => {
+    if (this.#state.type === 'waiting' || this.#state.type === 'closed') return;
+    this.#requests = [];
+    this.#state = { type: 'lost', fault: reason };
+    this.#socket.destroy();
+    this.#extension?.lost();
+    if (this.#loggedFault === reason) return;
+    this.#loggedFault = reason;
+    const signer = signerAddressText(this.#address);
+    this.#ports.log.warn({ signer, reason }, 'the signer does not sign: this validator does not vote until it does');
+  };
+
+  #greet(): void {
+    const refused = (reason: string): void => this.#lose(`it takes no standby: ${reason}`);
+    if (this.#extension) this.request(this.#extension.greeting, () => this.#authorise(), refused);
+    else this.#authorise();
   }
 
-  function greeted(key: Bytes): void {
-    if (!equalBytes(key, encode(publicKey, self))) lose('it has another key than validator.signer names');
-    else if (extension) request(extension.greeting, authorise, reason => lose(`it takes no standby: ${reason}`));
-    else authorise();
-  }
-
-  function request(frame: Bytes, answered: Request['answered'], onRefusal = lose): void {
-    requests.push({ length: null, answered, refused: onRefusal });
-    socket.write(encodeFrames([frame]));
-  }
-
-  function authorise(): void {
-    ask(authorisation, signature => {
-      fault = null;
-      loggedFault = null;
-      log.info({ signer }, 'connected to the signer');
-      if (binding !== null) return;
-      binding = { key: self, signature };
-      bound();
-    });
+  #authorise(): void {
+    const ports = this.#ports;
+    this.#ask(this.#authorisation, signature => this.#authorised(signature));
     if (ports.hasRecord()) return;
-    request(
-      keyUseQuestion(chainId),
-      answer => ports.heardOfKey(readKeyUse(answer)),
-      () => ports.heardOfKey('unknown'),
-    );
+    const heard = (answer: Bytes): void => ports.heardOfKey(readKeyUse(answer));
+    this.request(keyUseQuestion(ports.chainId), heard, () => ports.heardOfKey('unknown'));
   }
 
-  function ask(payload: Bytes, signed: (signature: Bytes) => void, onRefusal = lose, frame = payload): void {
+  #authorised(signature: Bytes): void {
+    const { chainId, log, bound } = this.#ports;
+    const enqueue = createSigningQueue({ chainId, askVote: this.#askVote, askInformation: this.#ask });
+    this.#state = { type: 'signing', enqueue };
+    this.#loggedFault = null;
+    log.info({ signer: signerAddressText(this.#address) }, 'connected to the signer');
+    if (this.binding !== null) return;
+    this.binding = { key: this.self, signature };
+    bound();
+  }
+
+  readonly #ask = (payload: Bytes, signed: Request['answered'], refused = this.#lose, frame = payload): void => {
     const answered = (signature: Bytes): void =>
-      verify(self, payload, signature) ? signed(signature) : lose('its signature is not valid');
-    requests.push({ length: SIGNATURE_BYTES, answered, refused: onRefusal });
-    socket.write(encodeFrames([frame]));
-  }
+      verify(this.self, payload, signature) ? signed(signature) : this.#lose('its signature is not valid');
+    this.request(frame, answered, refused, SIGNATURE_BYTES);
+  };
 
-  /**
-   * Only a vote can contradict anything. Any other refusal is a fault of the signer, and no sign of forgotten votes.
-   */
-  const askVote: Ask = (payload, answered) => {
+  /** Only a vote can contradict anything. Any other refusal is a fault of the signer, and no sign of forgotten votes. */
+  readonly #askVote: Ask = (payload, answered) => {
     const since = performance.now();
     const signed = (signature: Bytes): void => {
-      signerAnswered(performance.now() - since);
+      this.#ports.signerAnswered(performance.now() - since);
       answered(signature);
     };
-    ask(payload, signed, reason => {
-      refused(reason);
+    this.#ask(payload, signed, reason => {
+      this.#ports.refused(reason);
       answered(null);
     });
   };
 
-  function take(frame: Bytes): void {
-    const request = requests.shift();
+  #take(frame: Bytes): void {
+    const request = this.#requests.shift();
     const answer = request === undefined ? null : readAnswer(frame, request.length);
-    if (answer === null) lose('its answer is malformed');
+    if (answer === null) this.#lose('its answer is malformed');
     else if (answer.ok) request!.answered(answer.value);
     else request!.refused(answer.error);
   }
 
-  function open(): void {
-    const reader = createFrameReader(extension?.frameBytesMax ?? FRAME_BYTES_MAX);
-    requests = [{ length: encode(publicKey, self).length, answered: greeted, refused: lose }];
-    enqueue = createSigningQueue({ chainId, askVote, askInformation: ask });
-    socket = connect(address).setNoDelay();
-    socket.on('data', (chunk: Buffer) => {
-      reader.push(chunk);
-      for (let frame = reader.next(); frame !== null && socket.writable; frame = reader.next()) take(frame);
-      if (reader.isTooLarge) lose('its answer is too long');
-    });
-    socket.on('error', error => lose(error.message));
-    socket.on('close', () => {
-      if (fault === null) lose('it has closed the connection');
-      if (!closed) retry = setTimeout(open, RETRY_MS);
-    });
-  }
-
-  let oldest: Request | undefined;
-  const watch = setInterval(() => {
-    if (oldest !== undefined && oldest === requests[0]) lose('it does not answer');
+  #checkAnswers(): void {
+    if (this.#oldest !== undefined && this.#oldest === this.#requests[0]) this.#lose('it does not answer');
     // While there is nothing to sign, each side must still notice when the other has vanished.
-    if (fault === null && requests.length === 0) ask(authorisation, () => {});
-    oldest = requests[0];
-  }, ANSWER_MS_MAX);
-  open();
-  return {
-    self,
-    sign(payload, signed, audience) {
-      if (fault === null) enqueue(payload, signed, audience);
-    },
-    signDeclaration(body, answered) {
-      if (fault !== null) return;
-      const signed = (signature: Bytes): void => answered(ok(signature));
-      ask(signedBytesOf(body), signed, reason => answered(err(reason)), declarationRequest(body));
-    },
-    request,
-    hangUp(frame) {
-      requests = [];
-      fault = NOT_ANSWERED;
-      socket.end(encodeFrames([frame])).destroySoon();
-      extension?.lost();
-    },
-    get binding() {
-      return binding;
-    },
-    get fault() {
-      return fault;
-    },
-    close() {
-      closed = true;
-      clearInterval(watch);
-      clearTimeout(retry);
-      socket.destroy();
-    },
-  };
+    if (this.#state.type === 'signing' && this.#requests.length === 0) this.#ask(this.#authorisation, () => {});
+    this.#oldest = this.#requests[0];
+  }
 }

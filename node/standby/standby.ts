@@ -6,7 +6,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { type Claim, claimAnswer, LEASE_FRAME_BYTES_MAX, leaseFrame, type Votes } from '../signer/lease/wire.ts';
-import { connectSigner, type Signer, type SignerPorts } from '../signer/signer.ts';
+import { RemoteSigner, type Signer, type SignerPorts } from '../signer/signer.ts';
 
 const CLAIMS_PER_LEASE = 5;
 /** Long enough for the lease of a primary that does not answer to run out. */
@@ -46,7 +46,7 @@ export function openStandby(ports: StandbyPorts): Standby {
   let urgentUntil = 0;
   let isClaiming = false;
   let turns = 0;
-  const signer = connectSigner({ ...ports, bound() {} }, address, {
+  const signer = new RemoteSigner({ ...ports, bound() {} }, address, {
     greeting: leaseFrame({ type: 'join' }),
     frameBytesMax: LEASE_FRAME_BYTES_MAX,
     lost() {
