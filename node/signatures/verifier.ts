@@ -20,7 +20,6 @@ import type { CallerId } from '../../server/scheduling/caller.ts';
 import { Quota } from '../../server/scheduling/quota.ts';
 import { noteShortStep } from '../../server/scheduling/scheduler.ts';
 import { type CheckResult, checkClaims, recoveryClaim } from './claims.ts';
-import { Suspects } from './suspects.ts';
 import type { VerificationPool } from './verification-pool.ts';
 
 /** Signatures verified before the event loop runs again while many wait: 2 to 4 ms. */
@@ -55,6 +54,12 @@ export const VERIFY_JOB_COST = 8 * VERIFY_SLICE;
  * queue, so its length does not bound that time. The client library must have time left to try again.
  */
 export const CLIENT_WAIT_MS_MAX = 3_000;
+/**
+ * One invalid signature makes its whole batch fail, and refusing it by the cofactored rule takes long. So after one,
+ * the signatures of its caller are judged by the strict rule for this long, each alone. That refuses no signature that
+ * was made as RFC 8032 says.
+ */
+export const SUSPECTED_MS = 2_000;
 assert(4 * VERIFY_SHARE < 1, 'the most urgent signatures would get nothing of a slice');
 assert(VERIFY_SHARE * VERIFY_SLICE_SHORT >= 1, 'the least urgent signatures would get nothing of a short slice');
 
@@ -63,15 +68,6 @@ assert(VERIFY_SHARE * VERIFY_SLICE_SHORT >= 1, 'the least urgent signatures woul
  * admit.
  */
 export type Priority = 'vote' | 'proposal' | 'peer' | 'client';
-/** From most to least urgent. */
-const PRIORITIES: readonly Priority[] = ['vote', 'proposal', 'peer', 'client'];
-
-const byPriority = <T>(create: () => T): Record<Priority, T> => ({
-  vote: create(),
-  proposal: create(),
-  peer: create(),
-  client: create(),
-});
 
 export interface SignatureClaim extends Claim {
   /** Whether the verdict is no longer needed. Read when the claim's turn comes; undefined means that it is needed. */
@@ -85,7 +81,7 @@ export type SignatureVerdict = boolean | null;
 type CheckResults = readonly (CheckResult | null)[];
 
 interface Job {
-  readonly priority: Priority;
+  readonly queue: JobQueue;
   readonly caller: CallerId;
   readonly claims: readonly SignatureClaim[];
   readonly since: Millis;
@@ -134,48 +130,54 @@ function takeNext(job: Job, isSuspect = false): Taken {
   return { job, at, cost: costOfSignature(job.claims[at]!.key), isSuspect };
 }
 
-/** Keeps the claims that wait, and decides which are next. */
-function createJobQueues() {
-  /**
-   * The jobs that wait. No `FairQueue`, in which a caller with a single signature would wait for a turn of each that
-   * has thousands.
-   */
-  const queues = byPriority<Job[]>(() => []);
-  const shares = byPriority(() => new Quota());
-  /** The newest job of each caller, until it is resolved. The caller's next job must not overtake it. */
-  const newest = byPriority(() => new Map<CallerId, Job>());
+/**
+ * Keeps the waiting claims of one priority, and decides which are next. No `FairQueue`, in which a caller with a single
+ * signature would wait for a turn of each that has thousands.
+ */
+class JobQueue {
+  readonly jobs: Job[] = [];
+  readonly shares = new Quota();
   /** A single signature can cost more than the share of a slice. The excess is deducted from the next shares. */
-  const overdrawn = byPriority(() => 0);
+  overdrawn = 0;
+  /** The newest job of each caller, until it is resolved. The caller's next job must not overtake it. */
+  readonly #newest = new Map<CallerId, Job>();
   /**
    * As in fair queueing: the cost that each caller would have had verified if they took turns. Small jobs overtake a
    * large one only until it is due. The clock runs at half speed, so that newcomers rarely find overdue jobs.
    */
-  const virtualTime = byPriority(() => 0);
-  const suspects = byPriority(() => new Suspects());
-  const unresolved = new Set<Job>();
-  /** No queued job of a client is older. */
-  let oldestClientSince = performance.now();
+  #virtualTime = 0;
+  /** See {@link SUSPECTED_MS}. In the order in which the suspicions end. */
+  readonly #suspectedUntil = new Map<CallerId, Millis>();
+  readonly #unresolved = new Set<Job>();
+  /** No queued job is older. */
+  #oldestSince = performance.now();
 
-  const hasWaiting = (priorities: readonly Priority[]): boolean =>
-    priorities.some(priority => queues[priority].length > 0);
-  const waitingIn = (priorities: readonly Priority[]): number =>
-    priorities.reduce((sum, priority) => sum + shares[priority].total, 0);
+  enqueue({ claims, cost }: Piece, caller: CallerId, isAtFront: boolean): Promise<CheckResults | null> {
+    const { jobs, shares } = this;
+    shares.add(caller, cost);
+    const due = Math.max(this.#newest.get(caller)?.due ?? 0, this.#virtualTime + shares.usedBy(caller));
+    const position = isAtFront ? 0 : lowerBound(jobs.length, at => jobs[at]!.due <= due);
+    const { promise, resolve } = Promise.withResolvers<CheckResults | null>();
+    const verdicts = claims.map(() => false);
+    const job = { queue: this, caller, claims, since: performance.now(), due, taken: 0, verdicts, left: cost, resolve };
+    this.#unresolved.add(job);
+    this.#newest.set(caller, job);
+    jobs.splice(position, 0, job);
+    return promise;
+  }
 
-  /**
-   * Adds the next claims of one priority to `taken`, until their cost reaches `upTo`, and returns that cost. Stale
-   * claims are settled at once.
-   */
-  function fill(taken: Taken[], priority: Priority, upTo: number): number {
-    const queue = queues[priority];
+  /** Adds the next claims to `taken` until their cost reaches `upTo`, and returns that cost. Settles stale ones. */
+  fill(taken: Taken[], upTo: number): number {
+    const { jobs } = this;
     let cost = 0;
-    for (let scanned = 0; cost < upTo && scanned < VERIFY_SCAN_MAX && queue.length > 0; scanned++) {
-      const job = queue[0]!;
-      const next = takeNext(job, suspects[priority].has(job.caller));
+    for (let scanned = 0; cost < upTo && scanned < VERIFY_SCAN_MAX && jobs.length > 0; scanned++) {
+      const job = jobs[0]!;
+      const next = takeNext(job, this.#isSuspect(job.caller));
       const claim = job.claims[next.at]!;
-      if (job.taken === job.claims.length) queue.shift();
+      if (job.taken === job.claims.length) jobs.shift();
       // Stale claims count too, or jobs full of them would hold the clock back and keep overtaking.
-      virtualTime[priority] += next.cost / shares[priority].callers / 2;
-      if (claim.isStale) settle(next, null);
+      this.#virtualTime += next.cost / this.shares.callers / 2;
+      if (claim.isStale) this.settle(next, null);
       else {
         taken.push(next);
         cost += canJoinBatch(claim) && !next.isSuspect ? BATCHED_COST : next.cost;
@@ -184,83 +186,57 @@ function createJobQueues() {
     return cost;
   }
 
-  /** Takes the next claims until their cost reaches `upTo`: first a share of each priority, then the most urgent. */
-  function take(priorities: readonly Priority[], upTo: number): Taken[] {
-    expire();
-    const taken: Taken[] = [];
-    let cost = 0;
-    for (const priority of priorities) {
-      const share = upTo * VERIFY_SHARE - overdrawn[priority];
-      const used = fill(taken, priority, share);
-      overdrawn[priority] = Math.max(0, used - share);
-      cost += used;
+  settle({ job, at, cost }: Taken, verdict: CheckResult | null): void {
+    if (verdict === false && canJoinBatch(job.claims[at]!)) {
+      this.#suspectedUntil.delete(job.caller);
+      this.#suspectedUntil.set(job.caller, performance.now() + SUSPECTED_MS);
     }
-    for (const priority of priorities) cost += fill(taken, priority, upTo - cost);
-    return taken;
-  }
-
-  function settle({ job, at, cost }: Taken, verdict: CheckResult | null): void {
-    if (verdict === false && canJoinBatch(job.claims[at]!)) suspects[job.priority].add(job.caller);
     job.verdicts[at] = verdict;
     job.left -= cost;
-    shares[job.priority].add(job.caller, -cost);
+    this.shares.add(job.caller, -cost);
     if (job.left > 0) return;
-    unresolved.delete(job);
-    if (newest[job.priority].get(job.caller) === job) newest[job.priority].delete(job.caller);
+    this.#unresolved.delete(job);
+    if (this.#newest.get(job.caller) === job) this.#newest.delete(job.caller);
     job.resolve(job.verdicts);
   }
 
-  function enqueue({ claims, cost }: Piece, priority: Priority, caller: CallerId): Promise<CheckResults | null> {
-    const queue = queues[priority];
-    shares[priority].add(caller, cost);
-    const earliest = newest[priority].get(caller)?.due ?? 0;
-    const due = Math.max(earliest, virtualTime[priority] + shares[priority].usedBy(caller));
-    // A new proposal goes to the front: what an earlier leader proposed may be anything, and must not delay the current
-    // proposal.
-    const position = priority === 'proposal' ? 0 : lowerBound(queue.length, at => queue[at]!.due <= due);
-    const { promise, resolve } = Promise.withResolvers<CheckResults | null>();
-    const job = {
-      priority,
-      caller,
-      claims,
-      since: performance.now(),
-      due,
-      taken: 0,
-      verdicts: claims.map(() => false),
-      left: cost,
-      resolve,
-    };
-    unresolved.add(job);
-    newest[priority].set(caller, job);
-    queue.splice(position, 0, job);
-    return promise;
-  }
-
-  /** Gives up the claims of clients that have waited too long. Those that are being verified still get a verdict. */
-  function expire(): void {
-    const cutoff = performance.now() - CLIENT_WAIT_MS_MAX;
-    if (cutoff < oldestClientSince) return;
-    oldestClientSince = performance.now();
-    for (const job of queues.client.splice(0)) {
+  /** Gives up the claims that have waited for `waitMsMax`. Those that are being verified still get a verdict. */
+  expire(waitMsMax: Millis): void {
+    const cutoff = performance.now() - waitMsMax;
+    if (cutoff < this.#oldestSince) return;
+    this.#oldestSince = performance.now();
+    for (const job of this.jobs.splice(0)) {
       if (job.since > cutoff) {
-        queues.client.push(job);
-        oldestClientSince = Math.min(oldestClientSince, job.since);
-      } else while (job.taken < job.claims.length) settle(takeNext(job), null);
+        this.jobs.push(job);
+        this.#oldestSince = Math.min(this.#oldestSince, job.since);
+      } else while (job.taken < job.claims.length) this.settle(takeNext(job), null);
     }
   }
 
   /** Answers all jobs with null. */
-  function clear(): void {
-    for (const { priority, caller, left, resolve } of unresolved) {
-      shares[priority].add(caller, -left);
+  clear(): void {
+    for (const { caller, left, resolve } of this.#unresolved) {
+      this.shares.add(caller, -left);
       resolve(null);
     }
-    unresolved.clear();
-    for (const priority of PRIORITIES) queues[priority].length = 0;
+    this.#unresolved.clear();
+    this.jobs.length = 0;
   }
 
-  return { shares, hasWaiting, waitingIn, enqueue, take, settle, clear };
+  #isSuspect(caller: CallerId): boolean {
+    if (this.#suspectedUntil.size === 0) return false;
+    const now = performance.now();
+    for (const [each, until] of this.#suspectedUntil) {
+      if (until > now) break;
+      this.#suspectedUntil.delete(each);
+    }
+    return this.#suspectedUntil.has(caller);
+  }
 }
+
+const hasWaiting = (queues: readonly JobQueue[]): boolean => queues.some(({ jobs }) => jobs.length > 0);
+const waitingIn = (queues: readonly JobQueue[]): number => queues.reduce((sum, { shares }) => sum + shares.total, 0);
+const settle = (taken: Taken, verdict: CheckResult): void => taken.job.queue.settle(taken, verdict);
 
 export interface Verifier {
   /**
@@ -296,22 +272,37 @@ export interface VerifierOptions {
   readonly verifyEach?: typeof checkClaims;
 }
 
-export function createVerifier({
-  uncheckedTransactions = false,
-  pool = null,
-  verifyEach = checkClaims,
-}: VerifierOptions = {}): Verifier {
-  const { shares, hasWaiting, waitingIn, enqueue, take, settle, clear } = createJobQueues();
-  const localPriorities: readonly Priority[] = pool ? ['vote'] : PRIORITIES;
-  const pooledPriorities = PRIORITIES.filter(priority => !localPriorities.includes(priority));
+export function createVerifier(options: VerifierOptions = {}): Verifier {
+  const { uncheckedTransactions = false, pool = null, verifyEach = checkClaims } = options;
+  const queues = { vote: new JobQueue(), proposal: new JobQueue(), peer: new JobQueue(), client: new JobQueue() };
+  const { vote, proposal, peer, client } = queues;
+  /** From most to least urgent. */
+  const all = [vote, proposal, peer, client];
+  const local = pool ? [vote] : all;
+  const pooled = all.filter(queue => !local.includes(queue));
   /** Set while a slice has been used in this turn of the event loop, and the next one is scheduled. */
   let scheduled: NodeJS.Immediate | null = null;
   let stopped = false;
 
+  /** Takes the next claims until their cost reaches `upTo`: first a share of each priority, then the most urgent. */
+  function take(from: readonly JobQueue[], upTo: number): Taken[] {
+    client.expire(CLIENT_WAIT_MS_MAX);
+    const taken: Taken[] = [];
+    let cost = 0;
+    for (const queue of from) {
+      const share = upTo * VERIFY_SHARE - queue.overdrawn;
+      const used = queue.fill(taken, share);
+      queue.overdrawn = Math.max(0, used - share);
+      cost += used;
+    }
+    for (const queue of from) cost += queue.fill(taken, upTo - cost);
+    return taken;
+  }
+
   /** Hands as many batches to the threads as they take, and more as soon as they answer. */
   function feedPool(): void {
-    while (pool && pool.freeSlots() > 0 && hasWaiting(pooledPriorities)) {
-      const taken = take(pooledPriorities, VERIFY_SLICE);
+    while (pool && pool.freeSlots() > 0 && hasWaiting(pooled)) {
+      const taken = take(pooled, VERIFY_SLICE);
       if (taken.length === 0) {
         // All examined claims were stale, and there may be more of them.
         scheduled ??= setImmediate(next);
@@ -327,8 +318,8 @@ export function createVerifier({
 
   function slice(): void {
     noteShortStep();
-    const isLong = waitingIn(localPriorities) > VERIFY_BACKLOG;
-    const taken = take(localPriorities, isLong ? VERIFY_SLICE : VERIFY_SLICE_SHORT);
+    const isLong = waitingIn(local) > VERIFY_BACKLOG;
+    const taken = take(local, isLong ? VERIFY_SLICE : VERIFY_SLICE_SHORT);
     for (const [i, verdict] of verifyEach(taken.map(claimOf)).entries()) settle(taken[i]!, verdict);
     // Also after the last claim: another call in the same turn has to wait for the next slice.
     scheduled = setImmediate(next);
@@ -337,7 +328,7 @@ export function createVerifier({
   function next(): void {
     scheduled = null;
     feedPool();
-    if (hasWaiting(localPriorities)) slice();
+    if (hasWaiting(local)) slice();
   }
 
   function check(
@@ -348,17 +339,19 @@ export function createVerifier({
     if (claims.length === 0) return Promise.resolve([]);
     const pieces = split(claims, priority === 'proposal' ? Number.POSITIVE_INFINITY : VERIFY_JOB_COST);
     const cost = pieces.reduce((sum, piece) => sum + piece.cost, 0);
-    if (stopped || cost > shares[priority].availableTo(caller, VERIFY_QUEUE_MAX)) return Promise.resolve(null);
-    const answers = pieces.map(piece => enqueue(piece, priority, caller));
+    const queue = queues[priority];
+    if (stopped || cost > queue.shares.availableTo(caller, VERIFY_QUEUE_MAX)) return Promise.resolve(null);
+    // A new proposal goes first: what an earlier leader proposed may be anything, and must not delay the current one.
+    const answers = pieces.map(piece => queue.enqueue(piece, caller, priority === 'proposal'));
     // Claims for the threads wait until the end of this turn, to go in one batch with others.
-    if (pooledPriorities.includes(priority)) scheduled ??= setImmediate(next);
+    if (pooled.includes(queue)) scheduled ??= setImmediate(next);
     else if (!scheduled) slice();
     if (answers.length === 1) return answers[0]!;
-    return Promise.all(answers).then(all => (all.every(verdicts => verdicts !== null) ? all.flat() : null));
+    return Promise.all(answers).then(parts => (parts.every(verdicts => verdicts !== null) ? parts.flat() : null));
   }
 
   return {
-    shares,
+    shares: { vote: vote.shares, proposal: proposal.shares, peer: peer.shares, client: client.shares },
     verify(claims, priority, caller = null) {
       if (uncheckedTransactions && priority !== 'vote') return Promise.resolve(stopped ? null : claims.map(() => true));
       return check(claims, priority, caller) as Promise<readonly SignatureVerdict[] | null>;
@@ -367,11 +360,11 @@ export function createVerifier({
       const results = await check([recoveryClaim(signature)], 'client', caller);
       return results && (results[0] as Bytes | false | null);
     },
-    waiting: priority => waitingIn(priority ? [priority] : PRIORITIES),
+    waiting: priority => (priority ? queues[priority].shares.total : waitingIn(all)),
     stop() {
       stopped = true;
       if (scheduled) clearImmediate(scheduled);
-      clear();
+      for (const queue of all) queue.clear();
     },
   };
 }

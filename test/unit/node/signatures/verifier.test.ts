@@ -4,13 +4,13 @@ import { publicKeyOf, sign } from '#crypto';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { costOfSignature } from '../../../../ledger/types/signature-cost.ts';
 import { checkClaims } from '../../../../node/signatures/claims.ts';
-import { SUSPECTED_MS } from '../../../../node/signatures/suspects.ts';
 import {
   BATCHED_COST,
   CLIENT_WAIT_MS_MAX,
   createVerifier,
   type Priority,
   type SignatureClaim,
+  SUSPECTED_MS,
   VERIFY_BACKLOG,
   VERIFY_JOB_COST,
   VERIFY_QUEUE_MAX,
