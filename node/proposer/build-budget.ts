@@ -23,7 +23,7 @@ export const BUILD_MS_MIN = 30;
  */
 export const BUILD_MS_MAX = 200;
 /**
- * The most operations of a block with a larger budget. A block with this many operations gets no more than the minimum.
+ * A block with this many operations gets no more than the minimum budget.
  * Simple operations take several times as long in the state tree as their execution, so a client could make a round far
  * longer than the ones that were timed.
  */

@@ -19,6 +19,7 @@ import type { Mempool } from '../../ledger/mempool/mempool.ts';
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
 import type { BlockId, Millis } from '../../ledger/types/ids.ts';
+import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { runInSlices } from '../../server/scheduling/scheduler.ts';
 import { nextBlockTime } from '../clock.ts';
 import { MEMBER_EXECUTION_SHARE } from '../limits.ts';
@@ -76,20 +77,50 @@ export interface Builder {
   finalised(block: IdentifiedBlock): void;
 }
 
-export function createBuilder(ports: BuilderPorts): Builder {
-  const { signer, chain, cache, pool, held, verifier, miner, budget, params, log, post } = ports;
-  /** Jobs whose block is not complete yet. */
-  const pending = new Set<JobId>();
-  const shouldLog = createLogThrottle(PEER_LINES_MAX);
-  const { rule: certificate } = ports;
-
+/** The rules by which this node chooses the transactions of its blocks. */
+function createSelector({ rule: certificate, params, chain, cache, pool, budget }: BuilderPorts) {
   // Engines that tolerate only crashes keep one leader, which builds every block. Under the others each validator
   // builds and measures only its share of the blocks, so the members' quota is divided.
   const builders = () => (canTrustMembers(certificate) ? 1 : chain.head.validators.length);
-  const share = () => MEMBER_EXECUTION_SHARE / builders();
   const timer = createWorkTimer(cache);
   const lateBlocks = createLateBlocks(params);
-  const memberTime = new MemberTime(chain, share, lateBlocks);
+  const memberTime = new MemberTime(chain, () => MEMBER_EXECUTION_SHARE / builders(), lateBlocks);
+
+  /** Returns whether the block has used up its time. */
+  function selectFor(
+    parent: BlockId,
+    take: Parameters<TransactionSource['selectTransactions']>[0],
+  ): Coroutine<boolean> {
+    const signatureBudget = signatureBudgetRule(pool, { params, certificate });
+    const buildTime = buildTimeRule(budget.ms(), pool.memberOf);
+    const rules = [signatureBudget, memberTime, lateBlocks.ruleFor(parent), buildTime];
+    return buildTime.limit(select(pool, rules, timer, take));
+  }
+
+  return { memberTime, selectFor };
+}
+
+/** Drops a transaction that would stop the network. Later ones that could do so wait: their results may differ now. */
+function keepingQuorum(
+  { quorumGuard, pool, chain }: BuilderPorts,
+  built: BuiltBlock | Candidate,
+  parent: BlockState,
+  request: BuildRequest,
+): IdentifiedBlock | null {
+  const { block } = built;
+  const at = quorumGuard.firstStopping(parent, 'executed' in built ? built.executed.receipts : built.receipts);
+  if (at < 0) return block;
+  pool.drop(block.transactions[at]!.id);
+  const others = block.transactions.filter((transaction, i) => i < at || !mayStop(transaction));
+  return chain.build(sourceOf(others), request)?.block ?? null;
+}
+
+export function createBuilder(ports: BuilderPorts): Builder {
+  const { signer, chain, pool, held, verifier, miner, budget, log, post } = ports;
+  /** Jobs whose block is not complete yet. */
+  const pending = new Set<JobId>();
+  const shouldLog = createLogThrottle(PEER_LINES_MAX);
+  const { memberTime, selectFor } = createSelector(ports);
 
   /** `emptyFrom`: the time from which the block may be empty although transactions are waiting. */
   function build(effect: BuildEffect, emptyFrom = performance.now() + EMPTY_BLOCK_DELAY_MS): void {
@@ -108,10 +139,7 @@ export function createBuilder(ports: BuilderPorts): Builder {
     let isFull = false;
     const source: TransactionSource = {
       *selectTransactions(take) {
-        const signatureBudget = signatureBudgetRule(pool, { params, certificate });
-        const buildTime = buildTimeRule(budget.ms(), pool.memberOf);
-        const rules = [signatureBudget, memberTime, lateBlocks.ruleFor(parent), buildTime];
-        isFull = yield* buildTime.limit(select(pool, rules, timer, take));
+        isFull = yield* selectFor(parent, take);
       },
     };
     const time = Math.max(nextBlockTime(parentState, ports.now), work?.earliest ?? 0);
@@ -121,7 +149,7 @@ export function createBuilder(ports: BuilderPorts): Builder {
       steps: work ? buildBlock(chain.rules, parentState, source, request) : chain.buildInSteps(source, request),
       isWanted: () => pending.has(job) && !ports.isStopped(),
       onDone(built, durationMs) {
-        const block = built && keepingQuorum(built, parentState, request);
+        const block = built && keepingQuorum(ports, built, parentState, request);
         if (block === null) return answerBuilt(job, null);
         // A miner must not wait: its pool keeps what is not final yet, and its job may be renewed before `emptyFrom`.
         if (!work && since < emptyFrom && block.transactions.length === 0 && pool.oldestWaitingSince() !== null)
@@ -135,20 +163,6 @@ export function createBuilder(ports: BuilderPorts): Builder {
         else answerBuilt(job, block);
       },
     }).catch(ports.fatal);
-  }
-
-  /** Drops a transaction that would stop the network. Later ones of its sort wait, as their results may differ now. */
-  function keepingQuorum(
-    built: BuiltBlock | Candidate,
-    parent: BlockState,
-    request: BuildRequest,
-  ): IdentifiedBlock | null {
-    const { block } = built;
-    const at = ports.quorumGuard.firstStopping(parent, 'executed' in built ? built.executed.receipts : built.receipts);
-    if (at < 0) return block;
-    pool.drop(block.transactions[at]!.id);
-    const others = block.transactions.filter((transaction, i) => i < at || !mayStop(transaction));
-    return chain.build(sourceOf(others), request)?.block ?? null;
   }
 
   /** Builds again at `emptyFrom`, or as soon as another attempt may find transactions. */

@@ -8,10 +8,7 @@ import type { BlockId } from '../../ledger/types/ids.ts';
 import type { IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import type { SelectionRule } from './selection.ts';
 
-/**
- * From when on a block is slow. A block whose transactions took less than this part of the view timeout has failed for
- * another reason.
- */
+/** A block whose transactions took less than this part of the view timeout has failed for another reason. */
 const SLOW_SHARE = 1 / 10;
 /**
  * How often a block's transactions are repeated at one height. Without this bound, a transaction that fits into no view

@@ -13,7 +13,7 @@ import { tagPrefix } from '../../ledger/types/domain-tags.ts';
 import { type Header, header as headerCodec } from '../../ledger/types/header.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import { NONCE_BYTES } from '../../ledger/types/work/seal.ts';
-import type { FoundNonce, MiningCommand } from './mining-worker.ts';
+import type { FoundNonce, NonceSearch } from './mining-worker.ts';
 
 export interface MinedHeader {
   readonly id: BlockId;
@@ -59,8 +59,7 @@ export function createMiner(): Miner {
     return started;
   }
 
-  const sendCommand = (search: MiningCommand['search']): void =>
-    worker?.postMessage({ search } satisfies MiningCommand);
+  const sendCommand = (search: NonceSearch | null): void => worker?.postMessage(search);
 
   function found({ number, bytes }: FoundNonce): void {
     // The search may have been cancelled while the message was on its way.

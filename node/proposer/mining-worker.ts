@@ -15,11 +15,6 @@ export interface NonceSearch {
   readonly target: string;
 }
 
-/** Replaces the current search; null cancels it. */
-export interface MiningCommand {
-  readonly search: NonceSearch | null;
-}
-
 /** The result of a search. `bytes`: the bytes of the search with the nonce that was found. */
 export interface FoundNonce {
   readonly number: number;
@@ -51,7 +46,8 @@ function step(search: NonceSearch, from: number): void {
   setImmediate(step, search, from + CHUNK_HASHES);
 }
 
-parentPort!.on('message', ({ search }: MiningCommand) => {
+// A message replaces the current search, and null cancels it.
+parentPort!.on('message', (search: NonceSearch | null) => {
   current = search;
   if (search !== null) step(search, 0);
 });

@@ -5,10 +5,7 @@
 import type { Millis } from '../../ledger/types/ids.ts';
 import type { StateCache } from '../state/state-cache.ts';
 
-/**
- * How often the processor time is read at most. Reading the processor time takes a system call, which is too slow for
- * each transaction.
- */
+/** The processor time is read at most this often. That takes a system call, which is too slow for each transaction. */
 const SAMPLING_MS = 1;
 /**
  * The longest read that is charged. A slow disk takes this long for a page of swapped state. Up to that, a pause cannot
