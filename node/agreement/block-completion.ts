@@ -5,7 +5,8 @@
 
 import { withTimeout } from '../../client/rpc/timer.ts';
 import { packTransactions } from '../../ledger/crypto/ids.ts';
-import { decode } from '../../ledger/types/codec.ts';
+import type { Bytes } from '../../ledger/types/bytes.ts';
+import type { Decoder } from '../../ledger/types/codec.ts';
 import type { BlockId } from '../../ledger/types/ids.ts';
 import type { Network } from '../network/network.ts';
 import type { Peer } from '../network/ports.ts';
@@ -19,6 +20,7 @@ import type { Incoming } from './incoming.ts';
 /** Peers that are asked, and how many of them may be silent. The first may be a dishonest proposer. */
 const PEERS_MAX = 4;
 const SILENT_MAX = 2;
+const UNDECODED: Decoder<Bytes> = { read: reader => reader.view(reader.remaining) };
 
 export interface CompletionPorts {
   readonly request: Network['request'];
@@ -39,15 +41,15 @@ export function createBlockCompletion({ request, held, compacts, incoming, fatal
 
   async function completeFrom(id: BlockId, peer: Peer): Promise<void> {
     if (compacts.missingIndexes(id) === null) {
-      const compact = await askOnce(request, peer.key, { type: 'compact', id });
+      const compact = await askOnce(request, peer.key, { type: 'compact', id }, UNDECODED);
       if (compact !== null) incoming.receiveBlock(compact, peer, 'anyone');
     }
     const indexes = compacts.missingIndexes(id);
     if (indexes === null || !held.isWanted(id)) return;
-    const response = await askOnce(request, peer.key, { type: 'transactions', id, indexes: bitmapOf(indexes) });
-    const encodings = response && decode(blockTransactions, response);
-    if (!encodings?.ok || encodings.value.length > indexes.length || !held.isWanted(id)) return;
-    const transactions = packTransactions(encodings.value);
+    const question = { type: 'transactions', id, indexes: bitmapOf(indexes) } as const;
+    const encodings = await askOnce(request, peer.key, question, blockTransactions);
+    if (encodings === null || encodings.length > indexes.length || !held.isWanted(id)) return;
+    const transactions = packTransactions(encodings);
     if (transactions.ok) incoming.transactionsArrived(transactions.value);
   }
 
@@ -62,12 +64,5 @@ export function createBlockCompletion({ request, held, compacts, incoming, fatal
     return silent;
   }
 
-  return (id, peers) => {
-    if (!running.has(id))
-      running.set(
-        id,
-        complete(id, peers).finally(() => running.delete(id)),
-      );
-    return running.get(id)!;
-  };
+  return (id, peers) => running.getOrInsertComputed(id, () => complete(id, peers).finally(() => running.delete(id)));
 }

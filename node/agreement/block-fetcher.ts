@@ -79,7 +79,7 @@ export function createBlockFetcher(
       if (!held.isWanted(id)) return;
       // Others take the place of holders that have just been silent.
       const preferred = peers.flatMap(peer => (silent.includes(peer) ? [] : peer.key)).slice(0, from.length);
-      [block = null] = await sync.fetch(id, preferred);
+      block = (await sync.fetch(id, preferred))[0] ?? null;
       if (!held.isWanted(id)) return;
     }
     if (!block) return;

@@ -89,6 +89,8 @@ interface IncompleteBlocks extends Pick<CompactBlocks, 'complete'> {
   drop(block: Incomplete): void;
 }
 
+const noBlocks = (): Set<Incomplete> => new Set();
+
 /** Keeps the blocks that wait for transactions. */
 function createIncompleteBlocks(isRequested: (id: BlockId) => boolean, limits: BlockLimits): IncompleteBlocks {
   const blocks = new Map<BlockId, Incomplete>();
@@ -99,16 +101,11 @@ function createIncompleteBlocks(isRequested: (id: BlockId) => boolean, limits: B
   const awaiting = new Map<TransactionId, Set<Incomplete>>();
 
   function keep(block: Incomplete): void {
-    // Blocks above the head outlast the count of their peer, which would otherwise fill the memory over several
-    // heights.
+    // A peer's count of blocks is reset at each height, but those above the head stay. So they need their own limit.
     const unrequested = [...blocks.values()].filter(other => other.from === block.from && !isRequested(other.id));
     if (unrequested.length >= UNSOLICITED_BLOCKS_PER_PEER_MAX && !isRequested(block.id)) drop(unrequested[0]!);
     blocks.set(block.id, block);
-    for (const id of block.missing.keys()) {
-      const waiting = awaiting.get(id);
-      if (waiting === undefined) awaiting.set(id, new Set([block]));
-      else waiting.add(block);
-    }
+    for (const id of block.missing.keys()) awaiting.getOrInsertComputed(id, noBlocks).add(block);
   }
 
   function stopAwaiting(block: Incomplete, id: TransactionId): void {

@@ -1,14 +1,16 @@
 /** Hosts the consensus engine: its clock, its driver, and the signer and the record of its votes. */
 
-import type { Event, Resume, Status } from '../../consensus/core.ts';
+import type { ConsensusCore, Event, Status } from '../../consensus/core.ts';
+import type { Chain } from '../../ledger/chain.ts';
 import { assert } from '../../ledger/types/assert.ts';
-import type { Millis, NodeId } from '../../ledger/types/ids.ts';
+import type { IdentifiedBlock } from '../../ledger/types/block.ts';
+import type { BlockId, Millis, NodeId } from '../../ledger/types/ids.ts';
 import { createMonotonicClock } from '../clock.ts';
 import type { Progress } from '../read-index/read-index.ts';
 import { leaseMsOf } from '../signer/lease/wire.ts';
 import { openSigner, type Signer, type SignerPorts } from '../signer/signer.ts';
 import { openStandby, type Standby } from '../standby/standby.ts';
-import { createDriver, type Driver, type HostEffect } from './driver.ts';
+import { createDriver, type Driver, type HostEffect, type PersistEffect } from './driver.ts';
 import { createEnvelopes, type Envelopes } from './envelope.ts';
 import { detectForgottenVotes, type ForgottenVotes } from './forgotten-votes.ts';
 import type { HeldBlocks } from './held-blocks.ts';
@@ -58,9 +60,21 @@ const VOTES_MISSING =
   'with records, or for --votes-lost; if its data/ is only away, stop the node and put that back; ' +
   'see "Lost votes" in docs/recovery.md';
 
-function resumeOf({ store, chain, votesLost }: AgreementPorts, votes: OwnVotes): Resume {
+const hasLostVotes = ({ inForce }: AgreementPorts, votes: OwnVotes): boolean =>
+  inForce.rule !== null && votes.missing() === 'lost';
+
+/** A core that acts for `self`, and its driver. */
+interface Run {
+  readonly self: NodeId | null;
+  readonly core: ConsensusCore<unknown>;
+  readonly driver: Driver<unknown>;
+}
+
+function startRun({ self, driver }: Run, ports: AgreementPorts, votes: OwnVotes): void {
+  const { store, chain, votesLost, log } = ports;
+  if (self !== null && hasLostVotes(ports, votes) && !votesLost) log.warn({}, VOTES_MISSING);
   const { id, header } = chain.head;
-  return {
+  driver.start({
     records: votes.records(),
     blocks: store.recovered.pending
       .filter(block => block.header.height > header.height)
@@ -70,14 +84,81 @@ function resumeOf({ store, chain, votesLost }: AgreementPorts, votes: OwnVotes):
     config: configOf(chain.rules, chain.head),
     votesLost,
     isNew: votes.missing() === 'new',
+  });
+}
+
+function bodyOf(id: BlockId, held: HeldBlocks, chain: Chain): IdentifiedBlock {
+  const block = held.get(id) ?? chain.candidate(id)?.block;
+  assert(block, 'the engine persists a block whose body is missing');
+  return block;
+}
+
+interface SignerBindings extends Pick<Engine, 'self'>, Pick<ForgottenVotes, 'refused'>, EngineBindings {
+  actFor(self: NodeId | null): void;
+}
+
+/** Opens the signer of this node's validator. Its reports decide whom the engine acts for, and from which votes. */
+function signerOf(ports: AgreementPorts, votes: OwnVotes, engine: SignerBindings): Pick<Engine, 'signer' | 'standby'> {
+  const { validator, genesis, nodeKey, config } = ports.home;
+  if (validator === null) return { signer: null, standby: null };
+  const signerPorts: SignerPorts = {
+    ...validator,
+    chainId: genesis.chainId,
+    nodeKey,
+    log: ports.log,
+    refused: engine.refused,
+    hasRecord: votes.hasRecord,
+    heardOfKey(use) {
+      const before = votes.missing();
+      votes.hear(use);
+      if (engine.self() !== null && votes.missing() !== before) engine.actFor(engine.self());
+    },
+    signerAnswered: ports.signerAnswered,
+    bound: engine.bindingChanged,
   };
+  if (!config.validator.standby) return { signer: openSigner(signerPorts), standby: null };
+  const standby = openStandby({
+    ...signerPorts,
+    leaseMs: leaseMsOf(genesis.consensus.params),
+    fitness: () => ({ height: ports.chain.final.header.height, hasQuorum: engine.hasQuorum() }),
+    checkQuorum: engine.checkQuorum,
+    votes: votes.all,
+    promoted(inherited) {
+      if (inherited !== null) votes.inherit(inherited);
+      engine.actFor(validator.self);
+    },
+    demoted: () => engine.actFor(null),
+    superseded: votes.discard,
+  });
+  return { signer: standby, standby };
+}
+
+type VotingEngine = Pick<Engine, 'self' | 'stop'> & { isVoting(): boolean };
+
+function watchVotes(ports: AgreementPorts, votes: OwnVotes, engine: VotingEngine): ForgottenVotes {
+  const { home, store, log, fatal } = ports;
+  return detectForgottenVotes({
+    // The operator has accepted that the record of votes is lost. While the node syncs it will see votes that it has
+    // forgotten.
+    self: ports.votesLost ? null : (home.validator?.self ?? null),
+    hasWaited: !votes.hasRecord() && !home.config.validator.standby,
+    isVoting: engine.isVoting,
+    isNew: () => engine.self() !== null && votes.missing() === 'new',
+    hasBlock: votes.mayBeFor,
+    // The engine stops first, so that no further vote is sent. The block that has revealed the missing votes is not
+    // stored before the record is deleted.
+    discardVotes() {
+      engine.stop();
+      store.clearRecords().then(ports.restart, fatal);
+    },
+    fatal,
+    log,
+  });
 }
 
 export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: EngineBindings): Engine {
-  const { home, module, store, chain, log, fatal } = ports;
-  const { genesis, validator } = home;
-  const { chainId } = genesis;
-  const { params, own } = genesis.consensus;
+  const { home, module, store, chain, fatal } = ports;
+  const { chainId, consensus } = home.genesis;
   /**
    * Validators only vote for a block once their clocks are within `driftMs` of its time. If the last block is dated
    * further ahead, because most clocks were wrong, the next one is too, and this validator must not find it too early.
@@ -90,33 +171,18 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
   let isStopped = false;
   /** A new core must be told again. */
   let work: Event<unknown> = { type: 'work', since: null };
-  const votes = createOwnVotes(store, validator, fatal);
-  const hasLostVotes = (): boolean => ports.inForce.rule !== null && votes.missing() === 'lost';
+  const votes = createOwnVotes(store, home.validator, fatal);
 
-  /** Creates a core that acts for `self`, and its driver. */
-  function createRun(self: NodeId | null) {
-    const core = module.create({ self, chainId, params, own, seed: ports.seed });
-    const driver: Driver<unknown> = createDriver({
-      core,
-      now,
-      persist({ writes, blocks }) {
-        const bodies = blocks.map(id => {
-          const block = held.get(id) ?? chain.candidate(id)?.block;
-          assert(block, 'the engine persists a block whose body is missing');
-          return block;
-        });
-        votes.note(writes, bodies);
-        standby?.replicate();
-        return () => store.persist(writes, bodies);
-      },
-      perform: bindings.perform,
-      fatal,
-    });
-    function start(): void {
-      if (self !== null && hasLostVotes() && !ports.votesLost) log.warn({}, VOTES_MISSING);
-      driver.start(resumeOf(ports, votes));
-    }
-    return { self, core, driver, start };
+  function persist({ writes, blocks }: PersistEffect): () => Promise<void> {
+    const bodies = blocks.map(id => bodyOf(id, held, chain));
+    votes.note(writes, bodies);
+    standby?.replicate();
+    return () => store.persist(writes, bodies);
+  }
+
+  function createRun(self: NodeId | null): Run {
+    const core = module.create({ self, chainId, params: consensus.params, own: consensus.own, seed: ports.seed });
+    return { self, core, driver: createDriver({ core, now, persist, perform: bindings.perform, fatal }) };
   }
 
   /** To the core, a takeover is a restart from the votes of the other node. So is news about a key without votes. */
@@ -126,7 +192,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
     run = createRun(self);
     run.driver.post(work);
     bindings.bindingChanged();
-    if (isStarted) run.start();
+    if (isStarted) startRun(run, ports, votes);
   }
 
   function stop(): void {
@@ -134,57 +200,13 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
     signer?.close();
   }
 
-  const forgottenVotes = detectForgottenVotes({
-    // The operator has accepted that the record of votes is lost. While the node syncs it will see votes that it has
-    // forgotten.
-    self: ports.votesLost ? null : (validator?.self ?? null),
-    hasWaited: !votes.hasRecord() && !home.config.validator.standby,
-    // Block sync may deliver blocks before the engine has started.
-    isVoting: () => (standby?.holdsLease() ?? true) && (isStarted ? run.core.status().voting : votes.hasRecord()),
-    isNew: () => run.self !== null && votes.missing() === 'new',
-    hasBlock: votes.mayBeFor,
-    // The engine stops first, so that no further vote is sent. The block that has revealed the missing votes is not
-    // stored before the record is deleted.
-    discardVotes() {
-      stop();
-      store.clearRecords().then(ports.restart, fatal);
-    },
-    fatal,
-    log,
-  });
-  const signerPorts: SignerPorts | null = validator && {
-    ...validator,
-    chainId,
-    nodeKey: home.nodeKey,
-    log,
-    refused: forgottenVotes.refused,
-    hasRecord: votes.hasRecord,
-    heardOfKey(use) {
-      const before = votes.missing();
-      votes.hear(use);
-      if (run.self !== null && votes.missing() !== before) actFor(run.self);
-    },
-    signerAnswered: ports.signerAnswered,
-    bound: bindings.bindingChanged,
-  };
-  const standby: Standby | null =
-    signerPorts && home.config.validator.standby
-      ? openStandby({
-          ...signerPorts,
-          leaseMs: leaseMsOf(params),
-          fitness: () => ({ height: chain.final.header.height, hasQuorum: bindings.hasQuorum() }),
-          checkQuorum: bindings.checkQuorum,
-          votes: votes.all,
-          promoted(inherited) {
-            if (inherited !== null) votes.inherit(inherited);
-            actFor(signerPorts.self);
-          },
-          demoted: () => actFor(null),
-          superseded: votes.discard,
-        })
-      : null;
-  const signer: Signer | null = standby ?? (signerPorts && openSigner(signerPorts));
-  let run = createRun(standby ? null : (validator?.self ?? null));
+  const self = (): NodeId | null => run.self;
+  // Block sync may deliver blocks before the engine has started.
+  const isVoting = (): boolean =>
+    (standby?.holdsLease() ?? true) && (isStarted ? run.core.status().voting : votes.hasRecord());
+  const { certified, refused } = watchVotes(ports, votes, { self, isVoting, stop });
+  const { signer, standby } = signerOf(ports, votes, { ...bindings, self, refused, actFor });
+  let run = createRun(standby ? null : (home.validator?.self ?? null));
 
   function status(): Status {
     const isSigned = !signer?.fault && (standby?.holdsLease() ?? true);
@@ -195,7 +217,7 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
     envelopes: createEnvelopes(chainId, module, { claims: message => run.core.claims(message) }),
     signer,
     standby,
-    self: () => run.self,
+    self,
     progress() {
       const final = chain.final.header.height;
       return status().voting ? { final, voted: Math.max(final, votes.height()) } : null;
@@ -207,12 +229,12 @@ export function createEngine(ports: AgreementPorts, held: HeldBlocks, bindings: 
       run.driver.post(event);
     },
     status,
-    isRecoveryBlocked: () => (isStarted ? run.core.status().isRecoveryBlocked === true : hasLostVotes()),
+    isRecoveryBlocked: () => (isStarted ? run.core.status().isRecoveryBlocked === true : hasLostVotes(ports, votes)),
     missing: () => (isStarted ? run.core.status().missing : []),
-    certified: forgottenVotes.certified,
+    certified,
     start() {
       isStarted = true;
-      run.start();
+      startRun(run, ports, votes);
     },
     stop() {
       isStopped = true;

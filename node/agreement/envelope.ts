@@ -6,18 +6,9 @@
 import type { Claim } from '../../consensus/certificate.ts';
 import { ATTACHMENTS_UNVERIFIED, type ConsensusCore, type CoreModule } from '../../consensus/core.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { bytes, type Codec, decode, encode, fixed, struct } from '../../ledger/types/codec.ts';
+import { bytes, decode, encode, fixed, struct } from '../../ledger/types/codec.ts';
 import { type ChainId, type NodeId, publicKey } from '../../ledger/types/ids.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
-
-interface Envelope {
-  readonly from: NodeId;
-  readonly message: Bytes;
-  readonly signature: Bytes;
-}
-
-const envelope = (messageBytesMax: number): Codec<Envelope> =>
-  struct({ from: publicKey, message: bytes(messageBytesMax), signature: fixed(SIGNATURE_BYTES) });
 
 export interface Opened<M> {
   readonly from: NodeId;
@@ -43,7 +34,8 @@ export function createEnvelopes<M>(
   module: CoreModule<M>,
   core: Pick<ConsensusCore<M>, 'claims'>,
 ): Envelopes<M> {
-  const codec = envelope(module.spec.messageBytesMax);
+  const { messageBytesMax } = module.spec;
+  const codec = struct({ from: publicKey, message: bytes(messageBytesMax), signature: fixed(SIGNATURE_BYTES) });
   return {
     signed: message => module.signed(chainId, message),
     seal: (message, from, signature) => encode(codec, { from, message: encode(module.codec, message), signature }),

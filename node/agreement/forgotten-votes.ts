@@ -47,15 +47,8 @@ export interface ForgottenVotes {
  * The first time, the record of votes is discarded and the validator waits until it cannot contradict a forgotten vote.
  * If it has already done that, the key must be in use elsewhere, and the node stops.
  */
-export function detectForgottenVotes({
-  self,
-  hasWaited,
-  isVoting,
-  isNew,
-  hasBlock,
-  log,
-  ...ports
-}: ForgottenVotesPorts): ForgottenVotes {
+export function detectForgottenVotes(ports: ForgottenVotesPorts): ForgottenVotes {
+  const { self, hasWaited, isVoting, isNew, hasBlock, log } = ports;
   let isDone = false;
 
   function discard(data: Readonly<Record<string, unknown>>, found: string): void {

@@ -76,9 +76,8 @@ export function createHeldBlocks(): HeldBlocks {
         return true;
       }
       if (blocks.has(block.id)) return false;
-      const ids = offered.get(from) ?? [];
+      const ids = offered.getOrInsertComputed(from, () => []);
       ids.push(block.id);
-      offered.set(from, ids);
       blocks.set(block.id, block);
       const oldest = ids.length > UNSOLICITED_BLOCKS_PER_PEER_MAX ? ids.shift()! : null;
       if (oldest !== null && !kept.has(oldest)) drop(oldest);

@@ -13,8 +13,7 @@ const decoded = new WeakMap<ValidatorSet, readonly RegisteredValidator[]>();
 
 /** Reads the state only after a block has written the set. */
 export function registeredValidators({ validators, tree }: BlockState): readonly RegisteredValidator[] {
-  if (!decoded.has(validators)) decoded.set(validators, activeSet.get(tree)!.validators);
-  return decoded.get(validators)!;
+  return decoded.getOrInsertComputed(validators, () => activeSet.get(tree)!.validators);
 }
 
 /** The names of validators, for the log. Empty if the ledger lists none of them. */
@@ -22,10 +21,8 @@ export const validatorNames = (state: BlockState, keys: readonly NodeId[]): stri
   describeValidators(registeredValidators(state).filter(({ key }) => keys.includes(key)));
 
 /** The validators of the height above a state, without this node. */
-export const otherValidators = (
-  { validators }: { readonly validators: Config['validators'] },
-  self: NodeId | undefined,
-): NodeId[] => validators.map(({ key }) => key).filter(key => key !== self);
+export const otherValidators = ({ validators }: Pick<Config, 'validators'>, self: NodeId | undefined): NodeId[] =>
+  validators.map(({ key }) => key).filter(key => key !== self);
 
 /** The engine's configuration for the height above a state. */
 export const configOf = (first: ChainConfig, state: BlockState): Config => ({

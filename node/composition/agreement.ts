@@ -8,29 +8,26 @@ import { publicKeyOf } from '#crypto';
 import { powerOf } from '../../consensus/quorum.ts';
 import type { Chain, FinalBlock } from '../../ledger/chain.ts';
 import { type CertificateRule, quorumForEngine } from '../../ledger/types/certificate.ts';
-import { decode } from '../../ledger/types/codec.ts';
-import { type Height, height as heightCodec, type PublicKey } from '../../ledger/types/ids.ts';
+import { height as heightCodec } from '../../ledger/types/ids.ts';
 import { totalPower } from '../../ledger/types/validator.ts';
 import type { Agreement } from '../agreement/agreement.ts';
 import { createBlockCompletion } from '../agreement/block-completion.ts';
-import { type BlockTimer, createBlockTimer } from '../agreement/block-times.ts';
+import { createBlockTimer, watchLedgerTime } from '../agreement/block-times.ts';
 import { createCompactBlocks } from '../agreement/compact-blocks.ts';
 import { watchConfig } from '../agreement/config-changes.ts';
 import { createEngine, type Engine } from '../agreement/engine.ts';
 import { createFinality } from '../agreement/finality.ts';
-import { createHeldBlocks, type HeldBlocks } from '../agreement/held-blocks.ts';
+import { createHeldBlocks } from '../agreement/held-blocks.ts';
 import { createIncoming } from '../agreement/incoming.ts';
-import { watchLedgerTime } from '../agreement/ledger-time.ts';
-import { watchModules } from '../agreement/module-changes.ts';
 import { createPerformer } from '../agreement/perform.ts';
 import type { AgreementPorts } from '../agreement/ports.ts';
 import { configOf, otherValidators } from '../agreement/registered-validators.ts';
 import { capacityOfValidators, trackAbsent } from '../agreement/validator-capacity.ts';
 import { STALL_HEARTBEATS } from '../limits.ts';
 import type { Network } from '../network/network.ts';
-import { createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
-import { type Builder, createBuilder } from '../proposer/builder.ts';
-import { createMiner, type Miner } from '../proposer/miner.ts';
+import { type BuildBudget, createBuildBudget, quorumRoundTripMs } from '../proposer/build-budget.ts';
+import { type Builder, type BuilderPorts, createBuilder } from '../proposer/builder.ts';
+import { createMiner } from '../proposer/miner.ts';
 import { createPendingWork, workIn } from '../proposer/pending-work.ts';
 import { createQuorumGuard, type QuorumGuard, type RunningNode } from '../proposer/quorum-guard.ts';
 import { type PauseWatch, watchPauses } from '../read-index/pause-watch.ts';
@@ -40,39 +37,25 @@ import { askOnce } from '../sync/client.ts';
 import { type Peers, setUpPeers } from './peers.ts';
 import { type Syncing, setUpSync } from './sync.ts';
 
-interface ReadIndexParts {
-  readonly chain: Pick<Chain, 'final'>;
-  readonly engine: Pick<Engine, 'self' | 'progress'>;
-  readonly network: Pick<Network, 'peerOf' | 'request'>;
-  /** Starts block sync towards the height that a peer claims. */
-  claimHeight(peer: PublicKey, height: Height): void;
-}
-
-const setUpReadIndex = (rule: CertificateRule, { chain, engine, network, claimHeight }: ReadIndexParts): ReadIndex =>
+const readIndexOf = (rule: CertificateRule, chain: Chain, engine: Engine, network: Network, sync: Syncing): ReadIndex =>
   createReadIndex({
     rule,
     final: () => ({ height: chain.final.header.height, validators: chain.final.validators }),
     async ask(validator) {
       if (validator === engine.self()) return engine.progress();
       const peer = network.peerOf(validator);
-      const bytes = peer && (await askOnce(network.request, peer.key, { type: 'progress' }, READ_TIMEOUT_MS));
-      const answer = bytes && decode(progress, bytes);
-      return answer?.ok ? answer.value : null;
+      return peer && askOnce(network.request, peer.key, { type: 'progress' }, progress, READ_TIMEOUT_MS);
     },
     isAhead(validator, height) {
       const peer = network.peerOf(validator);
-      if (peer) claimHeight(peer.key, height);
+      if (peer) sync.claimHeight(peer.key, height);
     },
   });
 
 const validatorsOfPeers = (network: Pick<Network, 'peers'>): RunningNode[] =>
   network.peers().map(({ key, hello }) => ({ key, validator: hello.validator?.key ?? null }));
 
-const setUpPauseWatch = (
-  { home, chain, inForce, clock }: AgreementPorts,
-  network: Pick<Network, 'peers' | 'request'>,
-  claimHeight: Syncing['claimHeight'],
-): PauseWatch =>
+const pauseWatchOf = ({ home, chain, inForce, clock }: AgreementPorts, network: Network, sync: Syncing): PauseWatch =>
   watchPauses({
     rule: inForce.rule,
     final: () => ({
@@ -83,12 +66,8 @@ const setUpPauseWatch = (
     // The other node of a pair may have taken over.
     self: home.config.validator.standby ? null : (home.validator?.self ?? null),
     peers: () => validatorsOfPeers(network),
-    async askHeight(peer) {
-      const bytes = await askOnce(network.request, peer, { type: 'height' }, READ_TIMEOUT_MS);
-      const answer = bytes && decode(heightCodec, bytes);
-      return answer?.ok ? answer.value : null;
-    },
-    claimHeight,
+    askHeight: peer => askOnce(network.request, peer, { type: 'height' }, heightCodec, READ_TIMEOUT_MS),
+    claimHeight: sync.claimHeight,
     // The network clock goes by the monotonic one until it has been compared again.
     latestBlockTime: () => Math.max(clock.now(), Date.now()) + inForce.params.driftMs,
   });
@@ -96,23 +75,10 @@ const setUpPauseWatch = (
 /** Closing a connection discards what it has not sent, such as the news that this node leaves. */
 const FAREWELL_MS = 20;
 
-/** Creates what builds this node's blocks. */
-function setUpProposer(
-  ports: AgreementPorts,
-  {
-    engine,
-    held,
-    peers,
-    sync,
-    timer,
-    quorumGuard,
-  }: { engine: Engine; held: HeldBlocks; peers: Peers; sync: Syncing; timer: BlockTimer; quorumGuard: QuorumGuard },
-): { miner: Miner; builder: Builder } {
-  const { home, inForce, chain, cache, pool, verifier, log, fatal } = ports;
-  const { params, rule } = inForce;
-  const { network, exchange } = peers;
-  const { signer, post, isStopped } = engine;
-  const budget = createBuildBudget({
+function buildBudgetOf(ports: AgreementPorts, { network, exchange }: Peers, sync: Syncing): BuildBudget {
+  const { home, chain, fatal } = ports;
+  const { params, rule } = ports.inForce;
+  return createBuildBudget({
     params,
     roundTripMs: () => quorumRoundTripMs(chain.head.validators, rule, home.validator?.self ?? null, network.peers()),
     async measureLag() {
@@ -122,32 +88,31 @@ function setUpProposer(
       return Math.max(0, ...validators.map(({ key }) => height - (sync.networkHeight.heightOf(key) ?? height)));
     },
   });
-  const miner = createMiner();
-  const builder = createBuilder({
-    rule,
-    params,
-    signer,
-    chain,
-    cache,
-    pool,
-    held,
-    verifier,
-    miner,
-    budget,
-    quorumGuard,
-    log,
-    now: ports.clock.now,
-    post,
-    executed: timer.executed,
-    isStopped,
-    fatal,
-  });
-  return { miner, builder };
+}
+
+type BuilderParts = Pick<BuilderPorts, 'held' | 'miner' | 'budget' | 'quorumGuard' | 'executed'>;
+
+function builderOf(ports: AgreementPorts, { signer, post, isStopped }: Engine, parts: BuilderParts): Builder {
+  const { rule, params } = ports.inForce;
+  return createBuilder({ ...ports, ...parts, rule, params, signer, post, isStopped, now: ports.clock.now });
+}
+
+function quorumGuardOf({ home, chain, clock }: AgreementPorts, network: Network): QuorumGuard {
+  const self = { key: publicKeyOf(home.nodeKey), validator: home.validator?.self ?? null };
+  return createQuorumGuard({ chain, running: () => [self, ...validatorsOfPeers(network)], now: clock.now });
+}
+
+/** Whether the validators that answer promptly are a quorum with the one of this node. */
+function reachesQuorum({ home, chain, inForce }: AgreementPorts, { membership }: Peers): boolean {
+  const { validators } = chain.head;
+  const reached = membership.reachedValidators(true);
+  const power = powerOf(validators, key => key === home.validator?.self || reached.has(key));
+  return power >= quorumForEngine(inForce.spec().name)(totalPower(validators));
 }
 
 /** The parts refer to each other, so functions here use some before they are defined. None runs before the start. */
 function createParts(ports: AgreementPorts) {
-  const { home, module, store, chain, pool, verifier, finalityWaiters, clock, log, fatal } = ports;
+  const { module, store, chain, pool, clock, log, fatal } = ports;
   const { params, rule, limits } = ports.inForce;
   const held = createHeldBlocks();
   const compacts = createCompactBlocks(pool, leaf => ports.intake.peerSignatures.find(leaf), held.isWanted, limits);
@@ -161,12 +126,7 @@ function createParts(ports: AgreementPorts) {
       peers.membership.bindingChanged();
       network.disconnectAll('REPLACED');
     },
-    hasQuorum() {
-      const { validators } = chain.head;
-      const reached = peers.membership.reachedValidators(true);
-      const power = powerOf(validators, key => key === home.validator?.self || reached.has(key));
-      return power >= quorumForEngine(ports.inForce.spec().name)(totalPower(validators));
-    },
+    hasQuorum: () => reachesQuorum(ports, peers),
     checkQuorum: () => peers.membership.probeValidators(),
   });
   const { envelopes, post, now, certified } = engine;
@@ -179,32 +139,22 @@ function createParts(ports: AgreementPorts) {
     pauses: () => pauses,
   });
   const { network, outages } = peers;
-  const self = { key: publicKeyOf(home.nodeKey), validator: home.validator?.self ?? null };
-  const quorumGuard = createQuorumGuard({
-    chain,
-    running: () => [self, ...validatorsOfPeers(network)],
-    now: clock.now,
-  });
+  const quorumGuard = quorumGuardOf(ports, network);
   const finality = createFinality({
-    chain,
-    store,
-    pool,
-    finalityWaiters,
+    ...ports,
     now,
     isWithheld: quorumGuard.wouldStop,
     certified,
     applied,
     finalised,
-    fatal,
     succession: () => executeNextSuccession(chain, module.spec.certificate),
   });
   const sync = setUpSync(ports, { network, outages, finality, engine, timer });
   const incoming = createIncoming({
+    ...ports,
     envelopes,
-    verifier,
     held,
     compacts,
-    chain,
     post,
     claimHeight: sync.claimHeight,
     proposed(peer, header) {
@@ -212,9 +162,11 @@ function createParts(ports: AgreementPorts) {
       sync.forkDetector.observe(peer, header);
     },
   });
-  const readIndex = rule && setUpReadIndex(rule, { chain, engine, network, claimHeight: sync.claimHeight });
-  const pauses: PauseWatch = setUpPauseWatch(ports, network, sync.claimHeight);
-  const { miner, builder } = setUpProposer(ports, { engine, held, peers, sync, timer, quorumGuard });
+  const readIndex = rule && readIndexOf(rule, chain, engine, network, sync);
+  const pauses: PauseWatch = pauseWatchOf(ports, network, sync);
+  const miner = createMiner();
+  const budget = buildBudgetOf(ports, peers, sync);
+  const builder = builderOf(ports, engine, { held, miner, budget, quorumGuard, executed: timer.executed });
   const complete = createBlockCompletion({ request: network.request, held, compacts, incoming, fatal });
   const blocks = { held, compacts, complete };
   const performer = createPerformer(ports, { engine, blocks, peers, sync, finality, builder, timer });
@@ -224,8 +176,7 @@ function createParts(ports: AgreementPorts) {
     work => post({ type: 'work', ...work }),
   );
   const checkLedgerTime = watchLedgerTime(params, clock.now, log);
-  const logConfigChanges = watchConfig(chain.rules, chain.head, log);
-  const logModuleChanges = watchModules(chain.rules.host, chain.head, log);
+  const logConfigChanges = watchConfig(chain, log);
 
   /** The ledger has a new head: informs the engine and releases what older heights needed. */
   function applied(): void {
@@ -237,8 +188,7 @@ function createParts(ports: AgreementPorts) {
     compacts.prune(header.height);
     post({ type: 'applied', head: id, header, config: configOf(chain.rules, chain.head) });
     performer.retryOrphans();
-    logConfigChanges(chain.head);
-    logModuleChanges(chain.head);
+    logConfigChanges();
   }
 
   function finalised(block: FinalBlock): void {

@@ -13,10 +13,10 @@ import type { Context } from './context.ts';
 import type { Ledger } from './ledger.ts';
 
 const SERVICE = 'validators';
-/** No block tells a node that its operator has installed a bundle. */
+/** Readiness is also checked at this interval, because no block tells a node that a bundle has been installed. */
 const LOOK_AGAIN_MS = 1_000;
 
-/** Starts that as a service, and returns the ports of the API with submissions guarded. */
+/** Starts the service that declares readiness, and returns the ports of the API with submissions guarded. */
 export function startChanges(context: Context, ledger: Ledger, consensus: Consensus, ports: MethodPorts): MethodPorts {
   const { home, modules, scheduler, log } = context;
   const { chain, state } = ledger;

@@ -23,7 +23,6 @@ import { STALL_HEARTBEATS } from '../limits.ts';
 import { type ClockSync, clockPeersOf, startClockSync } from '../membership/clock-sync.ts';
 import { createMembership, type Membership } from '../membership/membership.ts';
 import { createPeerExchange, type PeerExchange } from '../membership/peer-exchange.ts';
-import { createRegistry } from '../membership/registry.ts';
 import type { Topic } from '../network/gossip.ts';
 import { PROTOCOL_VERSION } from '../network/hello.ts';
 import { createNetwork, type Network } from '../network/network.ts';
@@ -75,11 +74,11 @@ export function peerGroupOf(state: BlockState, key: PublicKey): PeerGroup {
   return { name: `${role} ${member}`, reserved: role === 'validator' ? validators : Math.min(validators, 1) };
 }
 
-function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: NetworkBindings): Network {
-  const { home, networkId, store, chain, log, fatal } = ports;
-  const { genesis, config, nodeKey } = home;
-  const { chainId } = genesis;
-  const { engine, held, incoming, sync } = parts;
+const isValidatorNode = ({ tree }: BlockState, key: PublicKey): boolean => nodes.get(tree, key)?.role === 'validator';
+
+/** Returns what this node serves to each peer. */
+function blockSources(ports: AgreementPorts, { engine, held, pauses }: PeerParts, bindings: NetworkBindings) {
+  const { store, chain } = ports;
   const source: BlockSource = {
     blockBytes(at) {
       // Blocks that came with a snapshot are stored, but most of them without the certificate that block sync needs.
@@ -98,17 +97,20 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
     },
     snapshots: bindings.snapshots,
   };
+  // An observer that was paused with this node must not take its old height for the present. Validators are told it:
+  // they ask a quorum, and would otherwise wait for each other.
+  return (peer: PublicKey): BlockSource => {
+    const isUnsure = pauses().confirmation() !== null || pauses().isStale();
+    return isUnsure && !isValidatorNode(chain.final, peer) ? { ...source, finalHeight: undefined } : source;
+  };
+}
 
-  /**
-   * An observer that was paused with this node must not take its old height for the present. Validators are told it:
-   * they ask a quorum, and would otherwise wait for each other.
-   */
-  function sourceFor(peer: PublicKey): BlockSource {
-    const isUnsure = parts.pauses().confirmation() !== null || parts.pauses().isStale();
-    return isUnsure && nodes.get(chain.final.tree, peer)?.role !== 'validator'
-      ? { ...source, finalHeight: undefined }
-      : source;
-  }
+function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: NetworkBindings): Network {
+  const { home, networkId, chain, log, fatal } = ports;
+  const { genesis, config, nodeKey } = home;
+  const { engine, incoming, sync } = parts;
+  const sourceFor = blockSources(ports, parts, bindings);
+  const memberOf = (key: PublicKey): string => memberOfNode(chain.final.senders, chain.final.tree, key);
 
   async function handleMessage(
     kind: Topic | 'members',
@@ -135,7 +137,7 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
     dissemination: config.network.dissemination,
     hello: () => ({
       protocolVersion: PROTOCOL_VERSION,
-      chainId,
+      chainId: genesis.chainId,
       genesisId: networkId,
       engine: genesis.consensus.engine,
       height: chain.final.header.height,
@@ -159,15 +161,9 @@ function configureNetwork(ports: AgreementPorts, parts: PeerParts, bindings: Net
         if (verdict === 'reject') network.disconnect(from.key, 'MESSAGE_INVALID');
         else if (verdict === 'accept' && kind !== 'members') sync().feed.forward(kind, bytes);
       },
-      request: (question, from, signal) =>
-        ports.answerForService?.(question, from.key) ??
-        answerSync(
-          sourceFor(from.key),
-          question,
-          signal,
-          ports.scheduler,
-          memberOfNode(chain.final.senders, chain.final.tree, from.key),
-        ),
+      request: (question, { key }, signal) =>
+        ports.answerForService?.(question, key) ??
+        answerSync(sourceFor(key), question, signal, ports.scheduler, memberOf(key)),
       isBulk,
       requestFailed(error) {
         if (isDatabaseFault(error)) ports.recordError('sync', error);
@@ -187,8 +183,6 @@ export function setUpPeers(ports: AgreementPorts, parts: PeerParts): Peers {
   const { rule, params } = ports.inForce;
   const { engine, sync } = parts;
   const self = home.validator?.self ?? null;
-  const nodeKey = publicKeyOf(home.nodeKey);
-  const isValidatorNode = (key: PublicKey): boolean => nodes.get(chain.final.tree, key)?.role === 'validator';
   const outages = createOutages({
     rule,
     self: engine.self,
@@ -222,9 +216,9 @@ export function setUpPeers(ports: AgreementPorts, parts: PeerParts): Peers {
     chainId: home.genesis.chainId,
     nodeKey: home.nodeKey,
     seed: ports.seed,
-    registry: createRegistry(chain, ports.store.listState),
+    chain,
+    listState: ports.store.listState,
     network,
-    finalHeight: () => chain.final.header.height,
     binding: () => (engine.isRecoveryBlocked() ? null : (engine.signer?.binding ?? null)),
   });
   const clockSync = startClockSync({
@@ -237,12 +231,12 @@ export function setUpPeers(ports: AgreementPorts, parts: PeerParts): Peers {
   });
   const exchange = createPeerExchange({
     network,
-    self: nodeKey,
+    self: publicKeyOf(home.nodeKey),
     announce: home.config.network.announce,
     noteClaim: (peer, height) => sync().networkHeight.noteClaim(peer, height),
     addressBook: openAddressBook(home.dataDirectory, log),
     height: () => chain.final.header.height,
-    isValidatorNode,
+    isValidatorNode: key => isValidatorNode(chain.final, key),
   });
   return { network, membership, outages, clockSync, exchange, offer };
 }

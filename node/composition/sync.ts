@@ -104,7 +104,7 @@ export function setUpSync(ports: AgreementPorts, { network, outages, finality, e
     unknownSuccession: forkDetector.unknownSuccession,
   });
 
-  /** Blocks are replayed while a snapshot is searched for. With that, the node needs no earlier version of a module. */
+  /** A missing version of a module is fatal only if the search for a snapshot fails: one would skip its blocks. */
   async function failUnlessSkipped(error: unknown): Promise<never> {
     if (error instanceof FaultError && isModuleFault(error)) await client.withoutSnapshot();
     throw error;
@@ -118,7 +118,7 @@ export function setUpSync(ports: AgreementPorts, { network, outages, finality, e
     return verdict;
   }
 
-  /** While blocks are replayed, transactions come again: in those, without the need to verify them, or in a rebroadcast. */
+  /** A node that replays blocks ignores batches: their transactions come again, in those blocks or in a rebroadcast. */
   const takeBatch = async (batch: Bytes, from: PublicKey): Promise<Verdict> =>
     networkHeight.isReplaying(chain.final.header.height) ? 'ignore' : ports.intake.takeBatch(batch, from);
   const blockSync = createSyncClient({

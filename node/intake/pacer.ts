@@ -19,9 +19,8 @@ export const PACING_OVERLOAD_MS = 1_000;
 /** Bytes of waiting transactions that all callers share while the link is overloaded. */
 export const OVERLOAD_BYTES = 64 * 1024;
 /**
- * How long the slowest validators are waited for. The node waits for the slowest validators too, as they would
- * otherwise request what they have missed. But they may be dishonest. So it waits only this many times as long as it
- * has just had to wait for a quorum, up to a limit.
+ * The node waits for the slowest validators too, as they would otherwise request what they have missed. But they may be
+ * dishonest. So it waits only this many times as long as it has just had to wait for a quorum, up to a limit.
  */
 export const PATIENCE_FACTOR = 2;
 export const PATIENCE_MS_MAX = 800;

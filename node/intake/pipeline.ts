@@ -65,7 +65,8 @@ function watchOverrun(): () => boolean {
   let count = 0;
   let isOverrun = false;
   return () => {
-    isOverrun ||= ++count % TRANSACTIONS_PER_CLOCK_READING === 0 && performance.now() > until;
+    count += 1;
+    isOverrun ||= count % TRANSACTIONS_PER_CLOCK_READING === 0 && performance.now() > until;
     return isOverrun;
   };
 }

@@ -29,15 +29,12 @@ export interface Throughput {
 }
 
 export function createThroughput(): Throughput {
-  let blocks: { readonly at: Millis; readonly cost: number }[] = [];
+  const blocks: { readonly at: Millis; readonly cost: number }[] = [];
   let recorded = 0;
 
   function dropOldBlocks(): void {
     const since = performance.now() - THROUGHPUT_WINDOW_MS;
-    const kept = blocks.findIndex(block => block.at >= since);
-    const expiredCount = kept < 0 ? blocks.length : kept;
-    for (let i = 0; i < expiredCount; i++) recorded -= blocks[i]!.cost;
-    if (expiredCount > 0) blocks = blocks.slice(expiredCount);
+    while (blocks.length > 0 && blocks[0]!.at < since) recorded -= blocks.shift()!.cost;
   }
 
   return {

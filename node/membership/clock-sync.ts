@@ -6,7 +6,6 @@
 import type { Params } from '../../consensus/core.ts';
 import { isQuorumAlone } from '../../consensus/quorum.ts';
 import type { CertificateRule } from '../../ledger/types/certificate.ts';
-import { decode } from '../../ledger/types/codec.ts';
 import { type Millis, millis, type NodeId } from '../../ledger/types/ids.ts';
 import { totalPower, type ValidatorSet } from '../../ledger/types/validator.ts';
 import { PROCESS_TIMERS, type Timers } from '../../server/scheduling/timers.ts';
@@ -83,42 +82,38 @@ export const clockPeersOf = (
   all: network.peers,
   peerOf: network.peerOf,
   ask(peer, timeoutMs, answered) {
-    askOnce(network.request, peer.key, { type: 'clock' }, timeoutMs)
-      .then(bytes => {
-        const time = bytes && decode(millis, bytes);
-        answered(time?.ok ? time.value : null);
-      })
-      .catch(fatal);
+    askOnce(network.request, peer.key, { type: 'clock' }, millis, timeoutMs).then(answered).catch(fatal);
   },
 });
+
+/**
+ * The peer read its clock between request and response. The middle is exact enough after a short round trip. A long
+ * one only gives bounds: they confirm the previous reading or this machine's clock, or else the lower one is taken,
+ * which cannot date a block ahead.
+ */
+function offsetOf(time: Millis, sentAt: Millis, last: number | null, driftMs: Millis, machine: Machine): number | null {
+  const roundTripMs = machine.elapsed() - sentAt;
+  const lowest = time - sentAt - roundTripMs;
+  if (roundTripMs <= driftMs) return lowest + roundTripMs / 2;
+  // The timeout does not ensure this: after a pause of this process, the answer can come first.
+  if (roundTripMs > ROUND_TRIP_MS_MAX) return null;
+  const fits = (offsetMs: number | null): boolean =>
+    offsetMs !== null && offsetMs >= lowest - driftMs && offsetMs <= lowest + roundTripMs + driftMs;
+  return [last, machine.read() - machine.elapsed()].find(fits) ?? lowest;
+}
 
 /** Keeps adjusting `clock` by the clocks of the connected validators. */
 export function startClockSync<P extends object>(
   { peers, clock, self, params, rule, validators }: ClockSyncPorts<P>,
-  { read, elapsed, timers }: Machine = THIS_MACHINE,
+  machine: Machine = THIS_MACHINE,
 ): ClockSync {
+  const { read, elapsed, timers } = machine;
   const systemOffset = (): number => read() - elapsed();
   let lastOffset = systemOffset();
   let readings = new WeakMap<P, Reading>();
   /** The engine that has not started yet. `isOverdue`: it has waited a view timeout for the clocks of a quorum. */
   let waiting: { readonly start: () => void; readonly since: Millis; isOverdue: boolean } | null = null;
   let stopped = false;
-
-  /**
-   * The peer read its clock between request and response. The middle is exact enough after a short round trip. A long
-   * one only gives bounds: they confirm the previous reading or this machine's clock, or else the lower one is taken,
-   * which cannot date a block ahead.
-   */
-  function offsetOf(time: Millis, sentAt: Millis, previous: number | null): number | null {
-    const roundTripMs = elapsed() - sentAt;
-    const lowest = time - sentAt - roundTripMs;
-    if (roundTripMs <= params.driftMs) return lowest + roundTripMs / 2;
-    // The timeout does not ensure this: after a pause of this process, the answer can come first.
-    if (roundTripMs > ROUND_TRIP_MS_MAX) return null;
-    const fits = (offsetMs: number | null): boolean =>
-      offsetMs !== null && offsetMs >= lowest - params.driftMs && offsetMs <= lowest + roundTripMs + params.driftMs;
-    return [previous, systemOffset()].find(fits) ?? lowest;
-  }
 
   /** Returns the latest reading of a peer's clock, and asks for a new one if that is due. */
   function readingOf(peer: P): Reading {
@@ -128,7 +123,7 @@ export function startClockSync<P extends object>(
     reading.dueAt = null;
     readings.set(peer, reading);
     peers.ask(peer, ROUND_TRIP_MS_MAX, time => {
-      reading.offsetMs = time === null ? null : offsetOf(time, sentAt, reading.offsetMs);
+      reading.offsetMs = time === null ? null : offsetOf(time, sentAt, reading.offsetMs, params.driftMs, machine);
       reading.dueAt = elapsed() + (reading.offsetMs === null ? 0 : SYNC_INTERVAL_MS);
       if (reading.offsetMs !== null) sync();
     });

@@ -1,7 +1,9 @@
 /** Hosts `swim.ts` in a node: with its links, its key, its ledger and real time. */
+
 import { publicKeyOf, sign, verify } from '#crypto';
+import type { Chain } from '../../ledger/chain.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
-import type { NetworkNode } from '../../ledger/system/members/network-node.ts';
+import { type NetworkNode, NODE_PREFIX, nodes } from '../../ledger/system/members/network-node.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';
 import type { ChainId, Height, Millis, NodeId, PublicKey } from '../../ledger/types/ids.ts';
@@ -10,8 +12,8 @@ import { bindingPayload, type Hello } from '../network/hello.ts';
 import type { Network } from '../network/network.ts';
 import type { Peer } from '../network/ports.ts';
 import type { Verdict } from '../network/transport.ts';
+import type { ListState } from '../storage/state-lister.ts';
 import { message, type Signed, signedBytes } from './messages.ts';
-import type { Registry } from './registry.ts';
 import { type Member, type MemberState, TICK_MS } from './state.ts';
 import { createSwim, type SwimEvent } from './swim.ts';
 
@@ -19,9 +21,9 @@ export interface MembershipPorts {
   readonly chainId: ChainId;
   readonly nodeKey: SecretKey;
   readonly seed: bigint;
-  readonly registry: Registry;
+  readonly chain: Pick<Chain, 'final'>;
+  readonly listState: ListState;
   readonly network: Pick<Network, 'peers' | 'sendTo'>;
-  finalHeight(): Height;
   /** null also while its validator has lost its votes, so that others do not count on it. */
   binding(): Hello['validator'];
 }
@@ -64,6 +66,45 @@ export interface Membership {
   members(): readonly MemberRecord[];
 }
 
+/** Each new connection is told about all of them. */
+const WATCHED_MAX = 1_000;
+const PAGE = 1_000;
+
+/** The nodes that the ledger lists. The state tree cannot be searched by prefix, so they are kept in memory. */
+class Registry {
+  readonly #all = new Map<PublicKey, NetworkNode>();
+
+  /** Must be called while no block becomes final. */
+  async load(chain: Pick<Chain, 'final'>, listState: ListState): Promise<void> {
+    for (let after: string | null = null; ;) {
+      const paths: string[] = (await listState(NODE_PREFIX, after, PAGE)).map(([path]) => path);
+      this.apply(chain, paths);
+      if (paths.length < PAGE) return;
+      after = paths.at(-1)!;
+    }
+  }
+
+  /** Reads the nodes among these paths of the state. Returns whether there are any. */
+  apply(chain: Pick<Chain, 'final'>, paths: Iterable<string>): boolean {
+    let isChanged = false;
+    for (const path of paths) {
+      if (!path.startsWith(NODE_PREFIX)) continue;
+      const key = path.slice(NODE_PREFIX.length) as PublicKey;
+      const node = nodes.get(chain.final.tree, key);
+      if (node === null) this.#all.delete(key);
+      else this.#all.set(key, node);
+      isChanged = true;
+    }
+    return isChanged;
+  }
+
+  /** Up to {@link WATCHED_MAX} nodes, those of validators first. */
+  watched(): ReadonlyMap<PublicKey, NetworkNode> {
+    const rank = ([, { role }]: readonly [PublicKey, NetworkNode]): number => Number(role !== 'validator');
+    return new Map([...this.#all].sort((a, b) => rank(a) - rank(b)).slice(0, WATCHED_MAX));
+  }
+}
+
 const isReached = ({ state, isUnanswered }: Member): boolean =>
   state === 'alive' || (state === 'suspect' && !isUnanswered);
 
@@ -87,9 +128,10 @@ function seenOf({ state, signed, clockAheadMs }: Member): Seen {
 }
 
 export function createMembership(ports: MembershipPorts): Membership {
-  const { chainId, nodeKey, registry, network } = ports;
+  const { chainId, nodeKey, chain, network } = ports;
+  const registry = new Registry();
   const self = publicKeyOf(nodeKey);
-  const describe = () => ({ height: ports.finalHeight(), version: VERSION, validator: ports.binding() });
+  const describe = () => ({ height: chain.final.header.height, version: VERSION, validator: ports.binding() });
   const swim = createSwim(
     {
       self,
@@ -137,7 +179,7 @@ export function createMembership(ports: MembershipPorts): Membership {
 
   return {
     async start() {
-      await registry.load();
+      await registry.load(chain, ports.listState);
       actsFor = ports.binding()?.key;
       register();
       if (!hasLeft) timer = setInterval(tick, TICK_MS).unref();
@@ -155,7 +197,7 @@ export function createMembership(ports: MembershipPorts): Membership {
     peerUp: ({ key }) => post({ type: 'linked', node: key }),
     peerDown: ({ key }) => post({ type: 'unlinked', node: key }),
     finalised(changes) {
-      if (registry.apply(changes)) register();
+      if (registry.apply(chain, changes.keys())) register();
     },
     bindingChanged,
     reachedValidators: (promptly = false) =>

@@ -45,7 +45,7 @@ export function suspect(state: State, node: PublicKey, member: Member): void {
 
 function refute(state: State, { signed, isSuspected }: Report): void {
   const { incarnation } = signed.statement;
-  // A greater one is of an earlier run, whose clock was ahead.
+  // An incarnation above this node's own comes from an earlier run of it, whose clock was ahead.
   const isCurrent =
     incarnation > state.incarnation ? state.ports.verify(signed) : incarnation === state.incarnation && isSuspected;
   if (!isCurrent) return;
@@ -69,8 +69,9 @@ export function learn(state: State, report: Report, from: PublicKey, isVerified 
   }
   if (isReborn) {
     member.isUnanswered = false;
+    if (isLeaving) member.state = 'left';
     // A node that starts must not take those that failed long ago for suspects.
-    member.state = isLeaving ? 'left' : isSuspected && known === undefined ? 'failed' : 'alive';
+    else member.state = isSuspected && known === undefined ? 'failed' : 'alive';
     spread(state, node);
   }
   if (isSuspected && member.state === 'alive') suspect(state, node, member);

@@ -7,22 +7,18 @@
 
 import { BlockList, isIP } from 'node:net';
 import { KEY_TYPE_BYTES } from '../../ledger/crypto/port.ts';
-import { decode, encode, list, struct, text, uint } from '../../ledger/types/codec.ts';
+import { encode, list, struct, text, uint } from '../../ledger/types/codec.ts';
 import { type Height, height, type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import type { Endpoint } from '../../server/endpoint.ts';
-import { CONNECTIONS_MAX, DIAL_TIMEOUT_MS } from '../limits.ts';
+import { CONNECTIONS_MAX, DIAL_ADDRESSES_MAX, DIAL_TIMEOUT_MS } from '../limits.ts';
 import { addressKey, isSameEndpoint, peerAddress, tcpEndpoint } from '../network/multiaddr.ts';
 import type { Network } from '../network/network.ts';
 import type { AddressBook } from '../network/peers/address-book.ts';
-import { createDialRound, type PeerLocation } from '../network/peers/dial-round.ts';
 import type { Peer } from '../network/ports.ts';
 import { askOnce } from '../sync/client.ts';
 
 const DISCOVERY_INTERVAL_MS = 30_000;
-/**
- * The delay of the first discovery. Leaves the configured peers time to connect, so that they are not dialled a second
- * time.
- */
+/** Leaves the configured peers time to connect before the first discovery, which would dial them again. */
 const DISCOVERY_DELAY_MS = 3000;
 /** The maximum length of a host name. */
 const HOST_BYTES_MAX = 253;
@@ -46,10 +42,65 @@ function isLoopback(host: string): boolean {
   return version === 0 ? /(^|\.)localhost\.?$/i.test(host) : LOOPBACK.check(host, version === 4 ? 'ipv4' : 'ipv6');
 }
 
+interface PeerLocation extends Endpoint {
+  readonly node: PublicKey;
+}
+
 function parseLocation(address: string): PeerLocation[] {
   const node = addressKey(address);
   const endpoint = tcpEndpoint(address);
   return node && endpoint ? [{ node, ...endpoint }] : [];
+}
+
+const hostOf = (peer: Peer): string => tcpEndpoint(peer.address)?.host ?? '';
+const addressOf = ({ node, host, port }: PeerLocation): string => peerAddress(node, host, port);
+
+/**
+ * Whether the location can be dialled. The ledger accepts node keys of any type, but the handshake only ed25519 keys
+ * (`01`). A loopback address is valid only from a peer on the same machine.
+ */
+const isDialable = ({ node, host }: PeerLocation, source: Peer): boolean =>
+  node.startsWith(KEY_TYPE_BYTES.ed25519) &&
+  /^[\w.:-]+$/.test(host) &&
+  (!isLoopback(host) || isLoopback(hostOf(source)));
+
+/**
+ * Chooses among the addresses that peers name for missing nodes in one discovery. Honest peers all name the same one.
+ * Dishonest ones may answer first with others, so the order of arrival must not decide which are tried.
+ */
+class DialRound {
+  readonly #targets = new Map<PublicKey, { readonly named: PeerLocation[]; readonly firstDial: Promise<void> }>();
+  readonly #dial: (location: PeerLocation) => Promise<void>;
+
+  /** `dial` must not reject, and must do nothing for a connected node. Different nodes are dialled in parallel. */
+  constructor(dial: (location: PeerLocation) => Promise<void>) {
+    this.#dial = dial;
+  }
+
+  /** Adds the locations from one source, of which one per node counts. The first that is known is dialled at once. */
+  add(locations: readonly PeerLocation[]): void {
+    for (const [node, location] of new Map(locations.map(entry => [entry.node, entry]))) {
+      const target = this.#targets.getOrInsertComputed(node, () => ({ named: [], firstDial: this.#dial(location) }));
+      target.named.push(location);
+    }
+  }
+
+  /** Dials further locations, drawn in proportion to the sources that name them. Resolves when all dials have ended. */
+  async finish(): Promise<void> {
+    const targets = this.#targets.values();
+    await Promise.all(targets.map(({ named, firstDial }) => firstDial.then(() => this.#dialOthers(named))));
+  }
+
+  async #dialOthers(named: readonly PeerLocation[]): Promise<void> {
+    let untried = named;
+    let last = named[0]!;
+    for (let dials = 1; dials < DIAL_ADDRESSES_MAX; dials++) {
+      untried = untried.filter(other => !isSameEndpoint(other, last));
+      if (untried.length === 0) return;
+      last = untried[Math.floor(Math.random() * untried.length)]!;
+      await this.#dial(last);
+    }
+  }
 }
 
 export interface PeerExchangePorts {
@@ -90,7 +141,6 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
   /** Whether a discovery was due during the current one, whose answers may be older than the reason for it. */
   let isOverdue = false;
 
-  const hostOf = (peer: Peer): string => tcpEndpoint(peer.address)?.host ?? '';
   const isConnected = (node: PublicKey): boolean => network.peers().some(peer => peer.key === node);
 
   function observedLocationOf(peer: Peer): PeerLocation[] {
@@ -99,7 +149,6 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
   }
 
   const locationOf = (peer: Peer): PeerLocation | PeerLocation[] => announced.get(peer) ?? observedLocationOf(peer);
-  const addressOf = ({ node, host, port }: PeerLocation): string => peerAddress(node, host, port);
 
   /** Keeps the addresses of the connected validators, and the last known ones of the others. */
   function updateAddressBook(): void {
@@ -112,24 +161,14 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
 
   /** Returns the locations that the peer knows of validators' nodes that are not connected. */
   async function query(peer: Peer): Promise<readonly PeerLocation[]> {
-    const bytes = await askOnce(network.request, peer.key, { type: 'peers' }, DIAL_TIMEOUT_MS);
-    const answer = bytes && decode(peersAnswer, bytes);
-    if (!answer?.ok || !isConnected(peer.key)) return [];
-    listenPorts.set(peer.key, answer.value.port);
-    const own = answer.value.peers.find(({ node }) => node === peer.key);
+    const answer = await askOnce(network.request, peer.key, { type: 'peers' }, peersAnswer, DIAL_TIMEOUT_MS);
+    if (answer === null || !isConnected(peer.key)) return [];
+    listenPorts.set(peer.key, answer.port);
+    const own = answer.peers.find(({ node }) => node === peer.key);
     if (own && isDialable(own, peer)) announced.set(peer, own);
-    ports.noteClaim(peer.key, answer.value.height);
-    return missingOf(answer.value.peers);
+    ports.noteClaim(peer.key, answer.height);
+    return missingOf(answer.peers);
   }
-
-  /**
-   * Whether the location can be dialled. The ledger accepts node keys of any type, but the handshake only ed25519 keys
-   * (`01`). A loopback address is valid only from a peer on the same machine.
-   */
-  const isDialable = ({ node, host }: PeerLocation, source: Peer): boolean =>
-    node.startsWith(KEY_TYPE_BYTES.ed25519) &&
-    /^[\w.:-]+$/.test(host) &&
-    (!isLoopback(host) || isLoopback(hostOf(source)));
 
   /**
    * The nodes among these that are not connected. Each peer names nearly all others, so those that are connected must
@@ -151,7 +190,7 @@ export function createPeerExchange(ports: PeerExchangePorts): PeerExchange {
     if (isDiscovering) return;
     isDiscovering = true;
     for (const key of listenPorts.keys()) if (!isConnected(key)) listenPorts.delete(key);
-    const round = createDialRound(dial);
+    const round = new DialRound(dial);
     // Apart from the round, in which an outdated address would make the current one wait for the slowest peer.
     const remembered = missingOf(addressBook.addresses.flatMap(parseLocation)).map(dial);
     const ask = async (peer: Peer) => round.add((await query(peer)).filter(location => isDialable(location, peer)));

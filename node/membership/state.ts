@@ -1,4 +1,4 @@
-import type { Rng } from '../../consensus/rng.ts';
+import { type Rng, rng } from '../../consensus/rng.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { Message, Signed, Statement } from './messages.ts';
@@ -47,31 +47,40 @@ export interface SwimPorts {
   verify(signed: Signed): boolean;
 }
 
-export interface State {
+export class State {
   readonly ports: SwimPorts;
   readonly random: Rng;
   /** The registered nodes, without this one. */
-  readonly members: Map<PublicKey, Member>;
+  readonly members = new Map<PublicKey, Member>();
   /** Their keys and that of this node, sorted. */
   ring: readonly PublicKey[];
   /** The nodes that this one has a link with. */
-  readonly neighbours: Set<PublicKey>;
-  readonly probes: Map<PublicKey, Probe>;
+  readonly neighbours = new Set<PublicKey>();
+  readonly probes = new Map<PublicKey, Probe>();
   /** The nodes about which there is news, with how often it is still to be sent. */
-  readonly news: Map<PublicKey, number>;
+  readonly news = new Map<PublicKey, number>();
   /** What was forwarded for each neighbour in this tick. */
-  readonly relayed: Map<PublicKey, number>;
+  readonly relayed = new Map<PublicKey, number>();
   incarnation: number;
-  sequence: number;
-  isLeaving: boolean;
+  sequence = 0;
+  isLeaving = false;
   /** Lifeguard's local health multiplier, from 1 up: how much longer this node waits, because it may be slow itself. */
-  slowness: number;
-  tick: number;
+  slowness = 1;
+  tick = 0;
   /** The period of the last regular probe. */
-  period: number;
+  period = 0;
   /** Unix time. */
   now: Millis;
-  sends: Send[];
+  sends: Send[] = [];
+
+  constructor(ports: SwimPorts, startedAt: Millis) {
+    this.ports = ports;
+    this.random = rng(ports.seed);
+    this.ring = [ports.self];
+    // Greater than those of earlier runs, without a record of them.
+    this.incarnation = startedAt;
+    this.now = startedAt;
+  }
 }
 
 const SLOWNESS_MAX = 4;

@@ -3,13 +3,11 @@
  * README.md has the protocol and its sources. A node hosts it in `membership.ts`, and the simulator in virtual time.
  */
 
-import { rng } from '../../consensus/rng.ts';
 import type { Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { Message } from './messages.ts';
 import { gossip, learn, reincarnate, sendReports } from './news.ts';
 import { advanceProbes, onAck, onPing, onReceipt, probeNow } from './probes.ts';
-import type { Member, Send, State, SwimPorts } from './state.ts';
-import { PERIOD_TICKS } from './state.ts';
+import { type Member, PERIOD_TICKS, type Send, State, type SwimPorts } from './state.ts';
 
 export type SwimEvent =
   /** Every `TICK_MS`. */
@@ -35,25 +33,7 @@ export interface Swim {
 }
 
 export function createSwim(ports: SwimPorts, startedAt: Millis): Swim {
-  const state: State = {
-    ports,
-    random: rng(ports.seed),
-    members: new Map(),
-    ring: [ports.self],
-    neighbours: new Set(),
-    probes: new Map(),
-    news: new Map(),
-    relayed: new Map(),
-    // Greater than those of earlier runs, without a record of them.
-    incarnation: startedAt,
-    sequence: 0,
-    isLeaving: false,
-    slowness: 1,
-    tick: 0,
-    period: 0,
-    now: startedAt,
-    sends: [],
-  };
+  const state = new State(ports, startedAt);
   return {
     members: state.members,
     isLate: node => state.tick - (state.probes.get(node)?.startedAt ?? state.tick) >= PERIOD_TICKS,

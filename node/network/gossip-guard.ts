@@ -81,7 +81,8 @@ export function createGossipGuard(now: () => Millis, offence: (code: GossipOffen
       lastMessageAt = now();
       backlog = Math.max(backlog, silentSeconds * GOSSIP_MESSAGES_PER_SECOND_MAX - GOSSIP_BURST_MAX);
       if (!messages.tryTake()) {
-        if (--backlog < 0) offence('GOSSIP_FLOOD');
+        backlog -= 1;
+        if (backlog < 0) offence('GOSSIP_FLOOD');
         return 'ignore';
       }
       if (validating >= GOSSIP_VALIDATING_MESSAGES_MAX) return 'ignore';

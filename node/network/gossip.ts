@@ -137,22 +137,16 @@ export function createGossip(now: () => Millis): Gossip {
   };
 }
 
-interface ExpiringMap<T> {
-  get(id: Hash): T | undefined;
-  set(id: Hash, value: T): void;
-  delete(id: Hash): void;
-}
-
 /** A map whose entries expire after `lifetimeMs`. Its size is bounded by the rate limits of validation and relaying. */
-function createExpiringMap<T>(now: () => Millis, lifetimeMs: Millis): ExpiringMap<T> {
+function createExpiringMap<T>(now: () => Millis, lifetimeMs: Millis) {
   const entries = new Map<Hash, { readonly value: T; readonly at: Millis }>();
   const isExpired = (at: Millis): boolean => now() - at >= lifetimeMs;
   return {
-    get(id) {
+    get(id: Hash): T | undefined {
       const entry = entries.get(id);
       return entry && !isExpired(entry.at) ? entry.value : undefined;
     },
-    set(id, value) {
+    set(id: Hash, value: T): void {
       entries.delete(id);
       entries.set(id, { value, at: now() });
       // Entries are in order of time, oldest first.
@@ -161,6 +155,6 @@ function createExpiringMap<T>(now: () => Millis, lifetimeMs: Millis): ExpiringMa
         entries.delete(oldest);
       }
     },
-    delete: id => void entries.delete(id),
+    delete: (id: Hash): void => void entries.delete(id),
   };
 }

@@ -6,53 +6,31 @@
 import { sign, verify } from '#crypto';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
-import { type Codec, decode, encode, fixed, option, struct, text, uint } from '../../ledger/types/codec.ts';
+import { decode, encode, fixed, option, struct, type TypeOf, text, uint } from '../../ledger/types/codec.ts';
 import { taggedBody, tagPrefix } from '../../ledger/types/domain-tags.ts';
 import { err, ok, type Result } from '../../ledger/types/errors.ts';
-import {
-  type ChainId,
-  chainId,
-  type Hash,
-  type Height,
-  hash,
-  height,
-  type NodeId,
-  type PublicKey,
-  publicKey,
-} from '../../ledger/types/ids.ts';
+import { type ChainId, chainId, hash, height, type NodeId, type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
 import { HELLO_BYTES_MAX } from '../limits.ts';
 
 export const PROTOCOL_VERSION = 1;
 
-export interface Hello {
-  readonly protocolVersion: number;
-  readonly chainId: ChainId;
-  readonly genesisId: Hash;
-  /** The engine's name in genesis. */
-  readonly engine: string;
-  /** The sender's height. A hint that nothing proves. */
-  readonly height: Height;
-  /** The latest version of the ledger's rules that the sender's release knows. */
-  readonly rulesVersionMax: number;
-  /** null if the node is an observer. */
-  readonly validator: { readonly key: NodeId; readonly signature: Bytes } | null;
-}
+export const binding = struct({ key: publicKey, signature: fixed(SIGNATURE_BYTES) });
 
-export const binding: Codec<NonNullable<Hello['validator']>> = struct({
-  key: publicKey,
-  signature: fixed(SIGNATURE_BYTES),
-});
-
-export const hello: Codec<Hello> = struct({
+export const hello = struct({
   protocolVersion: uint(),
   chainId,
   genesisId: hash,
+  /** The engine's name in genesis. */
   engine: text(32),
+  /** The sender's height. A hint that nothing proves. */
   height,
+  /** The latest version of the ledger's rules that the sender's release knows. */
   rulesVersionMax: uint(),
+  /** null if the node is an observer. */
   validator: option(binding),
 });
+export type Hello = TypeOf<typeof hello>;
 
 /** The bytes that a validator key signs to authorise a node key: tag, chain id, node key. */
 export const bindingPayload = (chain: ChainId, nodeKey: PublicKey): Bytes =>

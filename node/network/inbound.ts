@@ -1,11 +1,13 @@
 /** Takes what connected nodes send from the transport: their input's budget, their streams and their gossip. */
+
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { GOSSIP_MESH } from '../limits.ts';
 import { createLogThrottle } from '../log/log-throttle.ts';
+import type { NetworkCounters } from './counters.ts';
 import type { Links } from './links.ts';
 import type { Connector } from './peers/connector.ts';
-import type { NetworkCounters, NetworkOptions } from './ports.ts';
+import type { NetworkOptions } from './ports.ts';
 import { type Answerer, createRequestServer, REQUEST_PROTOCOL } from './requests.ts';
 import { createTimeBudgets, type TimeBudget, VALIDATORS_SHARE } from './time-budget.ts';
 import type { Connection, Stream, TransportHandlers, Verdict } from './transport.ts';
@@ -39,11 +41,7 @@ export function createInbound(
         log.warn({ code: 'PEER_FLOOD', group }, 'peers send too much and are read slowly');
     },
   );
-  const server = createRequestServer({
-    sent: bytes => {
-      counters.bytesSent += bytes;
-    },
-  });
+  const server = createRequestServer(counters);
 
   function budgetOf(key: PublicKey): TimeBudget {
     const link = links.byKey.get(key);

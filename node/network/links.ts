@@ -3,11 +3,12 @@
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import { Limiter } from '../../server/scheduling/limiter.ts';
+import type { NetworkCounters } from './counters.ts';
 import type { Gossip, GossipHandler, Topic } from './gossip.ts';
 import { DIRECT_RATE } from './message-throttle.ts';
 import type { Connector } from './peers/connector.ts';
-import type { NetworkCounters, NetworkOptions, Peer } from './ports.ts';
-import { createSession, type DisconnectReason, type Session } from './session.ts';
+import type { NetworkOptions, Peer } from './ports.ts';
+import { type DisconnectReason, Session } from './session.ts';
 import type { Connection, Verdict } from './transport.ts';
 
 /**
@@ -63,7 +64,7 @@ export function createLinks(
   function add(connection: Connection): void {
     const { key } = connection;
     links.get(key)?.session.close('REPLACED');
-    const session = createSession(connection, options.hello, {
+    const session = new Session(connection, options.hello, counters, {
       ready(received) {
         link.peer = {
           key,
@@ -71,8 +72,8 @@ export function createLinks(
           direction: connection.direction,
           hello: received,
           since: performance.now(),
-          capacity: session.capacity,
-          roundTripMs: session.roundTripMs,
+          capacity: () => session.capacity(),
+          roundTripMs: () => connection.sendWindow.baseDelayMs,
         };
         byValidator = null;
         connector.peerUp(link.peer);
@@ -81,19 +82,12 @@ export function createLinks(
       isTrusted: () => options.trustsValidators && validatorOf(link) !== undefined,
       // The other nodes of its member must not be able to delay a validator.
       sharedBucket: channel => rates.of(`${channel} ${validatorOf(link) ?? link.group}`),
-      sent: bytes => {
-        counters.bytesSent += bytes;
-      },
-      received: bytes => {
-        counters.bytesReceived += bytes;
-      },
-      dropped: () => void counters.directDropped++,
       ended: reason => ended(link, reason),
     });
     const validate = async (topic: Topic, bytes: Bytes): Promise<Verdict> =>
       link.peer && !session.closed ? handlers.gossip(topic, bytes, link.peer) : 'ignore';
     const group = connector.peerGroupOf(key).name;
-    const handleGossip = gossip.peerHandler(group, session.ready, validate, session.close);
+    const handleGossip = gossip.peerHandler(group, session.ready, validate, offence => session.close(offence));
     const link: Link = {
       session,
       group,
@@ -110,7 +104,7 @@ export function createLinks(
     validators.find(key => key === peer?.hello.validator?.key);
 
   function ended(link: Link, reason: DisconnectReason): void {
-    const { key } = link.session;
+    const { key } = link.session.connection;
     if (links.get(key) === link) links.delete(key);
     byValidator = null;
     connector.ended(link.session.connection, link.peer, reason);

@@ -7,13 +7,14 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import { err, type Result } from '../../ledger/types/errors.ts';
 import type { NodeId, PublicKey } from '../../ledger/types/ids.ts';
 import { DIRECT_MESSAGE_BYTES_MAX, REQUESTS_PER_PEER_MAX } from '../limits.ts';
+import { NetworkCounters } from './counters.ts';
 import { createGossip, GOSSIP_TOPICS, type Topic, topicName } from './gossip.ts';
 import { createInbound } from './inbound.ts';
 import { createLibp2pTransport } from './libp2p/libp2p.ts';
 import { createLinks, type Links } from './links.ts';
 import { addressKey } from './multiaddr.ts';
 import { createConnector } from './peers/connector.ts';
-import type { NetworkCounters, NetworkOptions, Peer } from './ports.ts';
+import type { NetworkOptions, Peer } from './ports.ts';
 import { type OnBytes, REQUEST_PROTOCOL, type RequestFailure, sendRequest } from './requests.ts';
 import { CHANNELS, type Channel, channelProtocol, type DisconnectReason, HELLO_PROTOCOL } from './session.ts';
 import type { Transport } from './transport.ts';
@@ -75,16 +76,28 @@ const PROTOCOLS: ReadonlyMap<string, number> = new Map([
   [REQUEST_PROTOCOL, REQUESTS_PER_PEER_MAX],
 ]);
 
-export function createNetwork(options: NetworkOptions): Network {
-  const counters: NetworkCounters = {
-    bytesSent: 0,
-    bytesReceived: 0,
-    directDropped: 0,
-    gossipPublished: 0,
-    gossipReceived: 0,
-    requestsServed: 0,
-    floods: 0,
+function requesterOf(links: Links, counters: NetworkCounters): Network['request'] {
+  return async function* (node, question, signal, onBytes = () => {}, bytesMax) {
+    const link = links.byKey.get(node);
+    if (!link?.peer || link.requestsSent >= REQUESTS_PER_PEER_MAX) {
+      yield err(link?.peer ? 'REQUEST_BUSY' : 'REQUEST_REFUSED');
+      return;
+    }
+    link.requestsSent += 1;
+    try {
+      const counted: OnBytes = (bytes, frameCount) => {
+        counters.bytesReceived += bytes;
+        onBytes(bytes, frameCount);
+      };
+      yield* sendRequest(link.session.connection, question, signal, counted, bytesMax);
+    } finally {
+      link.requestsSent -= 1;
+    }
   };
+}
+
+export function createNetwork(options: NetworkOptions): Network {
+  const counters = new NetworkCounters();
   const gossip = createGossip(() => performance.now());
   const connector = createConnector(
     options,
@@ -104,7 +117,7 @@ export function createNetwork(options: NetworkOptions): Network {
     handlers: inbound,
   });
   let transportStart: Promise<void> | null = null;
-  let timer: NodeJS.Timeout | null = null;
+  let timer: NodeJS.Timeout | undefined;
 
   function publish(topic: Topic, bytes: Bytes): boolean {
     const wrapped = gossip.wrap(topic, bytes);
@@ -139,7 +152,7 @@ export function createNetwork(options: NetworkOptions): Network {
       connector.refuseAll();
       // The network library ignores a stop while it starts.
       await Promise.allSettled([transportStart]);
-      if (timer) clearInterval(timer);
+      clearInterval(timer);
       connector.stop();
       disconnectAll('STOPPED');
       await transport.stop();
@@ -162,23 +175,7 @@ export function createNetwork(options: NetworkOptions): Network {
     publish,
     subscribe: (topic, isWanted) => transport.subscribe(topicName(topic), isWanted),
     hasSubscribers: topic => transport.hasSubscribers(topicName(topic)),
-    async *request(node, question, signal, onBytes = () => {}, bytesMax) {
-      const link = byKey.get(node);
-      if (!link?.peer || link.requestsSent >= REQUESTS_PER_PEER_MAX) {
-        yield err(link?.peer ? 'REQUEST_BUSY' : 'REQUEST_REFUSED');
-        return;
-      }
-      link.requestsSent += 1;
-      try {
-        const counted: OnBytes = (bytes, frameCount) => {
-          counters.bytesReceived += bytes;
-          onBytes(bytes, frameCount);
-        };
-        yield* sendRequest(link.session.connection, question, signal, counted, bytesMax);
-      } finally {
-        link.requestsSent -= 1;
-      }
-    },
+    request: requesterOf(links, counters),
     disconnect: (node, reason) => byKey.get(node)?.session.close(reason),
     disconnectAll,
     async dial(address) {

@@ -21,7 +21,7 @@ export interface Peer {
   readonly since: Millis;
   /** See {@link Session.capacity}. */
   capacity(): number;
-  /** See {@link Session.roundTripMs}. */
+  /** The time of a round trip while nothing is queued; infinite if it is not known yet. */
   roundTripMs(): Millis;
 }
 
@@ -70,19 +70,4 @@ export interface NetworkOptions {
   isLedgerStale(): boolean;
   readonly handlers: NetworkHandlers;
   readonly log: Pick<Log, 'info' | 'warn'>;
-}
-
-/** Totals of the network since the start. Bytes are counted before encryption and multiplexing. */
-export interface NetworkCounters {
-  bytesSent: number;
-  bytesReceived: number;
-  /** Direct messages that were dropped because the peer reads too slowly. */
-  directDropped: number;
-  /** Messages that this node has published by gossip. */
-  gossipPublished: number;
-  /** Messages that have come by gossip, copies included. */
-  gossipReceived: number;
-  requestsServed: number;
-  /** Times that the input of peers has waited five seconds for its budget. */
-  floods: number;
 }

@@ -54,16 +54,14 @@ const FRAMES_AHEAD_MAX = SYNC_RANGE_BLOCKS_MAX + 1;
  */
 export type OnBytes = (bytes: number, frameCount?: number) => void;
 
-interface ResponseReader {
-  /** The next frame or the failure; null at the end of the response. */
-  next(): Promise<Result<Bytes, RequestFailure> | null>;
-}
+/** Resolves to the next frame or the failure; null at the end of the response. */
+type ReadFrame = () => Promise<Result<Bytes, RequestFailure> | null>;
 
 /**
  * Reads the frames of a response, up to a window ahead of the consumer. Then the stream is paused, so that the peer has
  * to wait (backpressure). Resuming takes a round trip, during which the consumer works on what was read ahead.
  */
-function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes, bytesMax: number): ResponseReader {
+function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes, bytesMax: number): ReadFrame {
   const reader = createFrameReader(NETWORK_MESSAGE_BYTES_MAX);
   const waiting: Bytes[] = [];
   let waitingBytes = 0;
@@ -71,6 +69,7 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes, byt
   let isComplete = false;
   let failure: RequestFailure | null = null;
   let received = 0;
+  /** Wakes the consumer when data or a failure arrives. */
   let notify: () => void = () => {};
 
   function fail(reason: RequestFailure): void {
@@ -109,13 +108,7 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes, byt
   signal.addEventListener('abort', () => fail('REQUEST_ABORTED'), { once: true });
   if (signal.aborted) fail('REQUEST_ABORTED');
 
-  /** Resolves when data or a failure arrives. */
-  const changed = (): Promise<void> =>
-    new Promise(resolve => {
-      notify = resolve;
-    });
-
-  async function next(): Promise<Result<Bytes, RequestFailure> | null> {
+  return async () => {
     for (;;) {
       if (failure === 'REQUEST_ABORTED') return err(failure);
       const frame = waiting.shift();
@@ -127,11 +120,11 @@ function readResponse(stream: Stream, signal: AbortSignal, onBytes: OnBytes, byt
       }
       if (isComplete) return null;
       if (failure) return err(failure);
-      await changed();
+      await new Promise<void>(resolve => {
+        notify = resolve;
+      });
     }
-  }
-
-  return { next };
+  };
 }
 
 /**
@@ -154,9 +147,9 @@ export async function* sendRequest(
     return;
   }
   try {
-    const response = readResponse(stream, signal, onBytes, bytesMax);
+    const readFrame = readResponse(stream, signal, onBytes, bytesMax);
     stream.send(encodeFrames([question]));
-    for (let item = await response.next(); item; item = await response.next()) {
+    for (let item = await readFrame(); item; item = await readFrame()) {
       yield item;
       if (!item.ok) return;
     }
@@ -253,10 +246,7 @@ export function createRequestServer(on: { sent(bytes: number): void }): RequestS
 
   const serve: RequestServer['serve'] = async (stream, group, isFirst, answer, excess) => {
     // A few peers that read slowly must not block all others.
-    if (!isFirst && shares.availableTo(group, REQUESTS_MAX) === 0) {
-      stream.abort('too many requests');
-      return;
-    }
+    if (!isFirst && shares.availableTo(group, REQUESTS_MAX) === 0) return stream.abort('too many requests');
     shares.add(group, 1);
     const disconnected = new AbortController();
     void stream.closed.then(() => disconnected.abort());
@@ -265,10 +255,7 @@ export function createRequestServer(on: { sent(bytes: number): void }): RequestS
       if (question === null) return;
       await reply(stream, answer(question, disconnected.signal), disconnected.signal);
       // The peer closes the stream when it has read the response. If it never does, the timeout frees the slot.
-      await withTimeout(
-        stream.closed.then(() => true),
-        RESPONSE_READ_TIMEOUT_MS,
-      );
+      await withTimeout(stream.closed, RESPONSE_READ_TIMEOUT_MS);
     } finally {
       stream.abort('answered');
       shares.add(group, -1);

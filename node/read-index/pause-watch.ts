@@ -53,7 +53,10 @@ export function watchPauses(ports: PausePorts): PauseWatch {
   let confirmation: Promise<boolean> | null = null;
   let isStale = false;
 
-  /** Whose word it takes: that of a quorum, or of as much of it as this node had reached, or else of any one peer. */
+  /**
+   * Who must confirm this node's height, and with how much power: a quorum of validators, or as much of one as this
+   * node had reached before the pause, or else any one peer. A power of 0 means that no confirmation is needed.
+   */
   function witnesses(): { readonly validators: ValidatorSet; readonly power: number } {
     const { validators } = ports.final();
     const own = powerOf(validators, key => key === self);

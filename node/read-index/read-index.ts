@@ -46,7 +46,7 @@ export function createReadIndex(ports: ReadIndexPorts): ReadIndex {
   /** A validator that is silent must not collect questions. */
   const asked = new Set<NodeId>();
   let retry: NodeJS.Timeout | undefined;
-  /** Shared by all who ask meanwhile, for the same reason. */
+  /** Shared by all who ask meanwhile, so that a silent validator does not collect roll calls either. */
   let rollCall: Promise<readonly NodeId[]> | null = null;
 
   function createRound(): Round {

@@ -55,13 +55,8 @@ interface Request {
   signed(signature: Bytes): void;
 }
 
-interface Lane {
-  add(place: string, request: Request): void;
-  drop(isObsolete: (payload: Bytes) => boolean): void;
-}
-
 /** Asks for up to `askedMax` signatures at a time, and only once for a payload that is repeated. */
-function createLane(ask: Ask, askedMax: number): Lane {
+function createLane(ask: Ask, askedMax: number) {
   /** By place, in the order of their turns. */
   const waiting = new Map<string, Request>();
   /** Both by payload in hex. */
@@ -91,11 +86,11 @@ function createLane(ask: Ask, askedMax: number): Lane {
   }
 
   return {
-    add(place, request) {
+    add(place: string, request: Request): void {
       if (waiting.size < WAITING_MAX || waiting.has(place)) waiting.set(place, request);
       advance();
     },
-    drop(isObsolete) {
+    drop(isObsolete: (payload: Bytes) => boolean): void {
       for (const [place, { payload }] of waiting) if (isObsolete(payload)) waiting.delete(place);
     },
   };

@@ -84,16 +84,12 @@ export interface BlockImportPorts {
   fatal(error: unknown): void;
 }
 
-/**
- * Returns a function that validates a block from a peer and appends it to the ledger if it is valid. Call it for one
- * block at a time.
- */
-export function createBlockImport({
-  chain,
-  rule,
-  adopt,
-  ...ports
-}: BlockImportPorts): (certified: CertifiedBlock, from: PublicKey) => Promise<ApplyVerdict> {
+/** Validates a block from a peer, and appends it to the ledger if it is valid. Call it for one block at a time. */
+type ImportBlock = (certified: CertifiedBlock, from: PublicKey) => Promise<ApplyVerdict>;
+
+export function createBlockImport(ports: BlockImportPorts): ImportBlock {
+  const { chain, rule, adopt } = ports;
+
   async function finish(result: ImportResult, height: Height, from: PublicKey): Promise<ApplyVerdict> {
     if (result.verdict === 'differs') {
       ports.fatal(result.fault);

@@ -4,7 +4,7 @@
  */
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
-import { encode } from '../../ledger/types/codec.ts';
+import { type Decoder, decode, encode } from '../../ledger/types/codec.ts';
 import type { Result } from '../../ledger/types/errors.ts';
 import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { Network } from '../network/network.ts';
@@ -57,17 +57,20 @@ export interface SyncClient {
 }
 
 /**
- * Asks a question whose response has one message, and resolves to that; null if there is none in time. A node
- * answers a question that it does not know with none.
+ * Asks a question whose response has one message, and decodes that; null if it is malformed, or there is none in time.
+ * A node answers a question that it does not know with none.
  */
-export async function askOnce(
+export async function askOnce<T>(
   request: Network['request'],
   peer: PublicKey,
   question: SyncQuestion,
+  decoder: Decoder<T>,
   timeoutMs: Millis = SYNC_FRAME_TIMEOUT_MS,
-): Promise<Bytes | null> {
-  const signal = AbortSignal.timeout(timeoutMs);
-  for await (const frame of request(peer, encode(syncQuestion, question), signal)) if (frame.ok) return frame.value;
+): Promise<T | null> {
+  for await (const frame of request(peer, encode(syncQuestion, question), AbortSignal.timeout(timeoutMs))) {
+    const answer = frame.ok ? decode(decoder, frame.value) : frame;
+    return answer.ok ? answer.value : null;
+  }
   return null;
 }
 
@@ -77,10 +80,42 @@ interface PendingResponse {
   readonly abort: AbortController;
 }
 
-export function createSyncClient(options: SyncClientOptions): SyncClient {
-  const { peers, request, height, apply, fatal } = options;
-  const sync = createSync(options.memberOf, options.limitsAbove);
+/** Sends requests, and posts each frame of their responses when it is asked for. */
+function createResponses({ request, fatal }: SyncClientOptions, post: (event: SyncEvent) => void) {
   const responses = new Map<RequestId, PendingResponse>();
+
+  function ask({ request: id, peer, question }: EffectOf<'ask'>): void {
+    const abort = new AbortController();
+    const onBytes: OnBytes = (bytes, frameCount) => post({ type: 'received', request: id, bytes, frameCount });
+    const frames = request(peer, encode(syncQuestion, question), abort.signal, onBytes)[Symbol.asyncIterator]();
+    responses.set(id, { frames, abort });
+    read(id);
+  }
+
+  function read(id: RequestId): void {
+    const response = responses.get(id);
+    response?.frames.next().then(item => {
+      if (!responses.has(id)) return;
+      if (!item.done && item.value.ok) return post({ type: 'frame', request: id, bytes: item.value.value });
+      close(id);
+      post({ type: 'ended', request: id, failure: item.done || item.value.ok ? null : item.value.error });
+    }, fatal);
+  }
+
+  function close(id: RequestId): void {
+    const response = responses.get(id);
+    responses.delete(id);
+    response?.abort.abort();
+    response?.frames.return?.().catch(fatal);
+  }
+
+  return { ask, read, close };
+}
+
+export function createSyncClient(options: SyncClientOptions): SyncClient {
+  const { peers, height, apply, fatal } = options;
+  const sync = createSync(options.memberOf, options.limitsAbove);
+  const { ask, read, close } = createResponses(options, post);
   const fetches = new Map<BlockId, PromiseWithResolvers<readonly IdentifiedBlock[]>>();
   const events: SyncEvent[] = [];
   let timer: NodeJS.Timeout | undefined;
@@ -133,41 +168,12 @@ export function createSyncClient(options: SyncClientOptions): SyncClient {
     }
   }
 
-  function ask({ request: id, peer, question }: EffectOf<'ask'>): void {
-    const abort = new AbortController();
-    const onBytes: OnBytes = (bytes, frameCount) => post({ type: 'received', request: id, bytes, frameCount });
-    const frames = request(peer, encode(syncQuestion, question), abort.signal, onBytes)[Symbol.asyncIterator]();
-    responses.set(id, { frames, abort });
-    read(id);
-  }
-
-  function read(id: RequestId): void {
-    const response = responses.get(id);
-    response?.frames.next().then(item => {
-      if (!responses.has(id)) return;
-      if (!item.done && item.value.ok) {
-        post({ type: 'frame', request: id, bytes: item.value.value });
-        return;
-      }
-      close(id);
-      post({ type: 'ended', request: id, failure: item.done || item.value.ok ? null : item.value.error });
-    }, fatal);
-  }
-
-  function close(id: RequestId): void {
-    const response = responses.get(id);
-    responses.delete(id);
-    response?.abort.abort();
-    response?.frames.return?.().catch(fatal);
-  }
-
   return {
     syncTo: (target, from) => post({ type: 'proven', height: target, from }),
     setPeerHeight: (peer, claimed) => post({ type: 'claimed', peer, height: claimed }),
     peerDown: peer => post({ type: 'disconnected', peer }),
     fetch(id, from, count = 1) {
-      const fetching = fetches.get(id) ?? Promise.withResolvers<readonly IdentifiedBlock[]>();
-      fetches.set(id, fetching);
+      const fetching = fetches.getOrInsertComputed(id, () => Promise.withResolvers());
       post({ type: 'wanted', id, from, count });
       return fetching.promise;
     },

@@ -1,9 +1,3 @@
-/**
- * Asks peers for their final height while blocks may be decided without this node hearing of them, so that block sync
- * fetches them. It is the last resort: for a node whose connection with the leader has fallen silent, and for an
- * observer whose peers do not feed it (docs/decisions/dissemination.md).
- */
-import { decode } from '../../ledger/types/codec.ts';
 import { type Height, height, type PublicKey } from '../../ledger/types/ids.ts';
 import type { Network } from '../network/network.ts';
 import { askOnce } from './client.ts';
@@ -50,7 +44,8 @@ export function startHeightPolling(ports: PollingPorts): () => void {
   function nextPeer(): PublicKey | undefined {
     const validators = network.validatorPeers().flatMap(({ key }) => (asked.has(key) ? [] : key));
     const observers = network.peers().flatMap(({ key }) => (asked.has(key) || validators.includes(key) ? [] : key));
-    const isForObserver = ++turns.all % OBSERVER_TURN === 0 && observers.length > 0;
+    turns.all += 1;
+    const isForObserver = turns.all % OBSERVER_TURN === 0 && observers.length > 0;
     return isForObserver || validators.length === 0
       ? observers[turns.observers++ % observers.length]
       : validators[turns.validators++ % validators.length];
@@ -65,11 +60,10 @@ export function startHeightPolling(ports: PollingPorts): () => void {
     if (peer === undefined) return;
     asked.add(peer);
     ports.polled?.();
-    const response = await askOnce(network.request, peer, { type: 'height' });
+    const claimed = await askOnce(network.request, peer, { type: 'height' }, height);
     asked.delete(peer);
-    const claimed = response && decode(height, response);
-    if (!claimed?.ok || stopped) return;
-    target = claimed.value > finalHeight() ? claimed.value : null;
+    if (claimed === null || stopped) return;
+    target = claimed > finalHeight() ? claimed : null;
     if (target !== null) ports.claimHeight(peer, target);
   }
 

@@ -2,7 +2,7 @@
 import type { IdentifiedBlock } from '../../ledger/types/block.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import type { Certificate } from '../../ledger/types/certificate.ts';
-import { type Codec, decode, decodeTrusted, encode } from '../../ledger/types/codec.ts';
+import { type Decoder, decode, decodeTrusted, encode } from '../../ledger/types/codec.ts';
 import { compactBlock, compactOf } from '../../ledger/types/compact-block.ts';
 import { type Header, header } from '../../ledger/types/header.ts';
 import { type BlockId, type Height, height as heightCodec, type Millis, millis } from '../../ledger/types/ids.ts';
@@ -120,8 +120,7 @@ function branchOf({ blockBytes }: BlockSource, { id, count }: Question<'branch'>
 }
 
 /** Reads the header at the start of an encoded block and skips the rest. */
-const headerFirst: Codec<Header> = {
-  write: header.write,
+const headerFirst: Decoder<Header> = {
   read(reader) {
     const first = header.read(reader);
     reader.view(reader.remaining);

@@ -4,7 +4,7 @@ import type { Bytes } from '../../ledger/types/bytes.ts';
 import type { BlockId, Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import type { RequestFailure } from '../network/requests.ts';
 import type { CertifiedBlock, SyncQuestion } from './messages.ts';
-import type { MemberOf, PeerScores } from './peer-scores.ts';
+import { createPeerScores, type MemberOf, type PeerScores } from './peer-scores.ts';
 
 export type RequestId = number;
 
@@ -137,34 +137,40 @@ export interface Fetch {
 /** Returns the limits for a child of this block; null if this node does not know the block's state. */
 export type LimitsAbove = (parent: BlockId) => BlockLimits | null;
 
-export interface SyncState {
+export class SyncState {
   readonly memberOf: MemberOf;
   readonly limitsAbove: LimitsAbove;
   readonly peerScores: PeerScores;
   /** The height that each peer claims to be at. */
-  readonly claimedHeights: Map<PublicKey, Height>;
+  readonly claimedHeights = new Map<PublicKey, Height>();
   /** The greatest height that consensus has proved to exist. */
-  provenHeight: Height;
+  provenHeight: Height = 0;
   /** The peers that should have the block at {@link provenHeight}. */
-  holders: readonly PublicKey[];
+  holders: readonly PublicKey[] = [];
   /** Ranges being downloaded, in the order in which they were requested. */
-  ranges: readonly Range[];
-  prefetch: Prefetch | null;
+  ranges: readonly Range[] = [];
+  prefetch: Prefetch | null = null;
   /** The range whose block is being applied. */
-  applying: Range | null;
+  applying: Range | null = null;
   /** How long this node waited for the last range that was delivered. */
-  lastRangeMs: Millis;
+  lastRangeMs: Millis = 0;
   /** How long it has waited for delivered ranges since it last probed a peer. */
-  waitedSinceProbeMs: Millis;
+  waitedSinceProbeMs: Millis = 0;
   /** Peers that were asked in vain since a range was last delivered. */
-  readonly tried: Set<PublicKey>;
+  readonly tried = new Set<PublicKey>();
   /** No range is requested before this time: no peer could help. */
-  retryAt: Millis;
-  readonly fetches: Map<BlockId, Fetch>;
-  lastRequestId: RequestId;
-  paused: boolean;
-  stopped: boolean;
+  retryAt: Millis = 0;
+  readonly fetches = new Map<BlockId, Fetch>();
+  lastRequestId: RequestId = 0;
+  paused = false;
+  stopped = false;
   /** The view and the effects of the current step. */
-  view: SyncView;
-  effects: SyncEffect[];
+  view: SyncView = { now: 0, height: 0, peers: [] };
+  effects: SyncEffect[] = [];
+
+  constructor(memberOf: MemberOf, limitsAbove: LimitsAbove) {
+    this.memberOf = memberOf;
+    this.limitsAbove = limitsAbove;
+    this.peerScores = createPeerScores(memberOf);
+  }
 }

@@ -12,7 +12,7 @@
  */
 import type { Height, Millis, PublicKey } from '../../ledger/types/ids.ts';
 import { expireFetches, fetchBlocks, fetchDueAt, handleFetchEnd, handleFetchFrame, stopFetches } from './fetch.ts';
-import { createPeerScores, type MemberOf } from './peer-scores.ts';
+import type { MemberOf } from './peer-scores.ts';
 import {
   expireRanges,
   handleRangeBytes,
@@ -26,7 +26,14 @@ import {
   targetOf,
 } from './range.ts';
 import { recordReceived } from './request.ts';
-import type { LimitsAbove, RequestId, SyncEffect, SyncEvent, SyncState, SyncView } from './state.ts';
+import {
+  type LimitsAbove,
+  type RequestId,
+  type SyncEffect,
+  type SyncEvent,
+  SyncState,
+  type SyncView,
+} from './state.ts';
 
 export interface Sync {
   /** Handles one event. Never throws because of data from a peer. */
@@ -36,27 +43,7 @@ export interface Sync {
 }
 
 export function createSync(memberOf: MemberOf, limitsAbove: LimitsAbove = () => null): Sync {
-  const state: SyncState = {
-    limitsAbove,
-    memberOf,
-    peerScores: createPeerScores(memberOf),
-    claimedHeights: new Map(),
-    provenHeight: 0,
-    holders: [],
-    ranges: [],
-    prefetch: null,
-    applying: null,
-    lastRangeMs: 0,
-    waitedSinceProbeMs: 0,
-    tried: new Set(),
-    retryAt: 0,
-    fetches: new Map(),
-    lastRequestId: 0,
-    paused: false,
-    stopped: false,
-    view: { now: 0, height: 0, peers: [] },
-    effects: [],
-  };
+  const state = new SyncState(memberOf, limitsAbove);
   /** When the host's timer fires; null if none is set. */
   let timerAt: Millis | null = null;
 

@@ -4,6 +4,7 @@
  * is aborted here ends its connection.
  */
 
+import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { Limiter, type TokenBucket } from '../../../server/scheduling/limiter.ts';
 import {
   FRAME_PIECES_MAX,
@@ -11,7 +12,6 @@ import {
   GOSSIP_ITEMS_BURST_MAX,
   GOSSIP_ITEMS_PER_SECOND_MAX,
 } from '../../limits.ts';
-import { envelopeBytes } from './gossip-envelope.ts';
 
 interface RawStream {
   onData(data: unknown): void;
@@ -30,6 +30,32 @@ interface Library {
   createOutboundStream(peer: unknown, connection: unknown): Promise<void>;
   handleReceivedRpc(peer: unknown, frame: { readonly messages: readonly unknown[] }): Promise<void>;
   pipePeerReadStream(peer: unknown, stream: InboundStream): Promise<void>;
+}
+
+/** Protobuf's field 2, with a length: a message in a frame, and the data in a message. */
+const TAG = 0x12;
+const LENGTH_BYTES_MAX = 4;
+
+/** Reads the head of the field at `at`. Returns null if it is another field, or ends behind `end`. */
+function contentOf(frame: Bytes, at: number, end: number): { readonly from: number; readonly to: number } | null {
+  if (frame[at] !== TAG) return null;
+  for (let i = 0, from = at + 1, length = 0; i < LENGTH_BYTES_MAX && from < end; i++) {
+    const byte = frame[from++]!;
+    length |= (byte & 0x7f) << (7 * i);
+    if (byte < 0x80) return from + length <= end ? { from, to: from + length } : null;
+  }
+  return null;
+}
+
+/**
+ * The length of a frame, without the data of a message with which it begins (libp2p pubsub specification, "The RPC").
+ * The decoder steps over that data, but takes time for every other byte. Its own limits miss long topics and ids, and
+ * fields that recur.
+ */
+export function envelopeBytes(frame: Bytes): number {
+  const message = contentOf(frame, 0, frame.length);
+  const data = message && contentOf(frame, message.from, message.to);
+  return frame.length - (data === null ? 0 : data.to - data.from);
 }
 
 /**

@@ -28,8 +28,10 @@ export function limitWrites(stream: MessageStream, max: number, isOver: () => bo
   const send = stream.send.bind(stream);
   let writes = 0;
   stream.send = data => {
-    // All later writes throw, as on any closed stream, which ends the negotiation.
-    if (isOver() || writes++ !== max) return send(data);
+    if (isOver()) return send(data);
+    writes += 1;
+    // Only the first excess write aborts. Later ones throw, as on any closed stream, which ends the negotiation.
+    if (writes !== max + 1) return send(data);
     stream.abort(new Error('received too many proposals of a protocol'));
     return true;
   };

@@ -33,7 +33,7 @@ import { type Endpoint, endpointText } from '../../../server/endpoint.ts';
 import { listenFault } from '../../home/listen-fault.ts';
 import * as limits from '../../limits.ts';
 import { PING_MS } from '../idle-timeout.ts';
-import { peerIdText, tcpAddress, tcpEndpoint } from '../multiaddr.ts';
+import { peerIdText, tcpAddress, tcpEndpoint, withoutKey } from '../multiaddr.ts';
 import type { MeasuredWindow } from '../send-window.ts';
 import type { Connection, Direction, Stream, Transport, TransportHandlers } from '../transport.ts';
 import { assertMethods } from './assert-methods.ts';
@@ -148,11 +148,13 @@ function adaptStream(stream: Libp2pStream, from: PublicKey, { readFailed }: Tran
 const isGossip = (stream: Libp2pStream, direction: Direction): boolean =>
   stream.direction === direction && stream.protocol.startsWith('/meshsub/') && stream.writeStatus === 'writable';
 
-function adaptConnection(connection: Libp2pConnection, key: PublicKey, handlers: TransportHandlers): Connection {
+function adaptConnection(connection: Libp2pConnection, handlers: TransportHandlers): Connection {
+  const key = keyOf(connection.remotePeer);
+  assert(key !== null, 'a connection passed the gate without a node key');
   return {
     key,
     direction: connection.direction,
-    address: connection.remoteAddr.toString().replace(/\/p2p\/[^/]+$/, ''),
+    address: withoutKey(connection.remoteAddr.toString()),
     closed: new Promise(resolve => connection.addEventListener('close', () => resolve())),
     async open(protocol, signal) {
       return adaptStream(await connection.newStream(protocol, signal && { signal }), key, handlers);
@@ -410,16 +412,8 @@ export function createLibp2pTransport(init: Libp2pInit): Transport {
   const connections = new WeakMap<Libp2pConnection, Connection>();
   let node: Libp2p<Services> | null = null;
 
-  function adapt(connection: Libp2pConnection): Connection {
-    let known = connections.get(connection);
-    if (!known) {
-      const key = keyOf(connection.remotePeer);
-      assert(key !== null, 'a connection passed the gate without a node key');
-      known = adaptConnection(connection, key, handlers);
-      connections.set(connection, known);
-    }
-    return known;
-  }
+  const adapt = (connection: Libp2pConnection): Connection =>
+    connections.getOrInsertComputed(connection, () => adaptConnection(connection, handlers));
 
   const components = (): Components => (node as unknown as { components: Components }).components;
 

@@ -14,10 +14,8 @@ import { startIdleTimeout } from '../idle-timeout.ts';
 import { createSendWindow, type MeasuredWindow } from '../send-window.ts';
 import { type ByteList, compact, type Data, joinPieces, toBytes } from './byte-list.ts';
 import { createCork } from './cork.ts';
-import { frameCost } from './frame-cost.ts';
-import { sliceFrame } from './frame-slices.ts';
 import { limitWrites, type MessageStream } from './handshake-guard.ts';
-import { coalesceWindowUpdates } from './window-credit.ts';
+import { coalesceWindowUpdates, frameCost, sliceFrame } from './yamux-frame.ts';
 
 /** The parts of the library's encrypted socket that are used here. */
 interface Socket {

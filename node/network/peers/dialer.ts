@@ -98,9 +98,8 @@ export function createDialer({ self, addresses, dial, isConnected, noHello, rand
       delayMsMax = REDIAL_REFUSED_MS;
     } catch {
       // No node answered: retry below.
-    } finally {
-      target.dialling = false;
     }
+    target.dialling = false;
     // A connection that does not become a peer counts as a failure. If it does, `peerUp` resets the backoff.
     if (!stopped && !target.timer && !(target.key && isConnected(target.key))) dialAfterBackoff(target, delayMsMax);
   }

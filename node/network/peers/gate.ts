@@ -3,7 +3,9 @@
  * open. Nodes that are banned, already connected or not allowed are refused. When all connections are in use, a new
  * node can displace one of the peer group that most exceeds its reservation.
  */
+
 import type { Millis, PublicKey } from '../../../ledger/types/ids.ts';
+import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import { BANS_MAX, CONNECTIONS_MAX } from '../../limits.ts';
 import type { Direction, PendingConnection } from '../transport.ts';
 
@@ -61,15 +63,7 @@ interface AdmittedConnection {
 
 export function createAdmission({ self, isAllowed, peerGroupOf, runsTwice, now }: AdmissionOptions): Admission {
   const admitted = new Map<PublicKey, AdmittedConnection>();
-  const bannedUntil = new Map<PublicKey, Millis>();
-
-  function isBanned(key: PublicKey): boolean {
-    const until = bannedUntil.get(key);
-    if (until === undefined) return false;
-    if (now() < until) return true;
-    bannedUntil.delete(key);
-    return false;
-  }
+  const bannedUntil = new BoundedMap<PublicKey, Millis>(BANS_MAX);
 
   /**
    * When two nodes dial each other at the same time, both keep the connection that was dialled by the node with the
@@ -111,7 +105,7 @@ export function createAdmission({ self, isAllowed, peerGroupOf, runsTwice, now }
   function admit(candidate: PendingConnection): AdmissionRefusal | null {
     const { key } = candidate;
     if (key === self || !isAllowed(candidate)) return 'NOT_ADMITTED';
-    if (isBanned(key)) return 'BANNED';
+    if (now() < (bannedUntil.get(key) ?? Number.NEGATIVE_INFINITY)) return 'BANNED';
     const current = admitted.get(key);
     if (current && !replaces(candidate, current)) return 'ALREADY_CONNECTED';
     const group = peerGroupOf(key);
@@ -127,12 +121,5 @@ export function createAdmission({ self, isAllowed, peerGroupOf, runsTwice, now }
     return null;
   }
 
-  return {
-    admit,
-    ban(key) {
-      for (const [banned, until] of bannedUntil)
-        if (until <= now() || bannedUntil.size >= BANS_MAX) bannedUntil.delete(banned);
-      bannedUntil.set(key, now() + BAN_MS);
-    },
-  };
+  return { admit, ban: key => void bannedUntil.set(key, now() + BAN_MS) };
 }

@@ -184,7 +184,8 @@ async function fetchFrom(ports: SnapshotFetchPorts, peer: CurrentPeer): Promise<
       ports.fetchFailed();
       return 'low';
     }
-    await finish(ports.stage, plan);
+    const certificates = [...plan.finality.changes, plan.finality.target].map(step => step.certificate);
+    await ports.stage.finish({ height, id: blockId(plan.target) }, certificates);
     return height;
   } catch (error) {
     if (!(error instanceof PeerFailure)) throw error;
@@ -267,11 +268,6 @@ async function fetchAll(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan
   if (!(await fetchHeaders(ports, peer, plan.target))) return false;
   await fetchWindow(ports, peer, plan.target);
   return plan.target.height >= ports.heightMin();
-}
-
-async function finish(stage: SnapshotStage, { target, finality }: Plan): Promise<void> {
-  const certificates = [...finality.changes, finality.target].map(step => step.certificate);
-  await stage.finish({ height: target.height, id: blockId(target) }, certificates);
 }
 
 async function fetchChunks(ports: SnapshotFetchPorts, peer: CurrentPeer, plan: Plan): Promise<void> {

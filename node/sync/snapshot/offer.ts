@@ -53,6 +53,8 @@ export interface SnapshotOfferPorts {
   failed(error: unknown): void;
 }
 
+type Evidence = ReturnType<typeof certifiedEvidence>;
+
 interface Snapshot {
   readonly height: Height;
   readonly manifest: Bytes;
@@ -167,7 +169,7 @@ function* chunksOfResponse(chunks: Snapshot['pieces']): Generator<readonly Piece
 /** Writes the current state to a file. Resolves to null if no snapshot can be created at the moment. */
 async function createSnapshot(
   ports: SnapshotOfferPorts,
-  evidence: ReturnType<typeof certifiedEvidence>,
+  evidence: Evidence,
   abandoned: Promise<null>,
   isClosed: () => boolean,
 ): Promise<Snapshot | null> {
@@ -200,11 +202,7 @@ interface Plan {
   readonly chunks: readonly Chunk[];
 }
 
-async function createPlan(
-  ports: SnapshotOfferPorts,
-  evidence: ReturnType<typeof certifiedEvidence>,
-  height: Height,
-): Promise<Plan | null> {
+async function createPlan(ports: SnapshotOfferPorts, evidence: Evidence, height: Height): Promise<Plan | null> {
   const cut = await cutIntoChunks(ports, height);
   if (cut === null) return null;
   const proof = await evidence(height);

@@ -68,6 +68,67 @@ export interface SnapshotSync extends Omit<SyncClient, 'target' | 'stop' | 'paus
   stop(): Promise<void>;
 }
 
+/** Returns the test of whether a height is so far ahead that a snapshot is better than replaying the blocks. */
+function judgeDistance(ports: SnapshotSyncPorts): (height: Height) => boolean {
+  const { replayBlocksMax } = ports;
+  /** The height of the ledger, and when it was first seen. */
+  let replayed: { readonly height: Height; readonly at: Millis } | null = null;
+
+  function isReplayStalled(): boolean {
+    if (replayed?.height !== ports.height()) replayed = { height: ports.height(), at: performance.now() };
+    return performance.now() - replayed.at >= REPLAY_STALL_MS;
+  }
+
+  const prefersReplay = (): boolean => ports.keepsBlocks() || (ports.hasRecentSnapshot() && !isReplayStalled());
+
+  return height => replayBlocksMax !== null && height > ports.height() + replayBlocksMax && !prefersReplay();
+}
+
+/** Holds block sync back during a search, within the time limits of the ports. */
+class Hold {
+  /** Whether heights that are far ahead are withheld from block sync. */
+  isWithholding = false;
+  readonly #ports: SnapshotSyncPorts;
+  readonly #claims: ReadonlyMap<PublicKey, Height>;
+  #headStart: NodeJS.Timeout | undefined;
+  /** A download may pause block sync only while this timer is set. */
+  #pauseLimit: NodeJS.Timeout | undefined;
+
+  constructor(ports: SnapshotSyncPorts, claims: ReadonlyMap<PublicKey, Height>) {
+    this.#ports = ports;
+    this.#claims = claims;
+  }
+
+  begin(): void {
+    this.isWithholding = true;
+    this.#headStart = setTimeout(() => this.release(), this.#ports.headStartMs);
+    this.#pauseLimit = setTimeout(() => {
+      this.clearTimers();
+      this.release();
+    }, this.#ports.pauseMsMax);
+  }
+
+  pause(): void {
+    if (this.#pauseLimit === undefined) return;
+    clearTimeout(this.#headStart);
+    this.isWithholding = true;
+    this.#ports.blocks.pause();
+  }
+
+  release(): void {
+    clearTimeout(this.#headStart);
+    this.isWithholding = false;
+    this.#ports.blocks.resume();
+    for (const [peer, height] of this.#claims) this.#ports.blocks.setPeerHeight(peer, height);
+  }
+
+  clearTimers(): void {
+    clearTimeout(this.#headStart);
+    clearTimeout(this.#pauseLimit);
+    this.#pauseLimit = undefined;
+  }
+}
+
 export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   const { blocks, replayBlocksMax } = ports;
   /** The heights that peers claim that are far ahead. */
@@ -80,23 +141,8 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
   let searchFailed: Promise<void> = Promise.resolve();
   /** Whether an unfinished download may have left data on the disk, in this run or an earlier one. */
   let hasUnfinished = true;
-  /** Whether heights that are far ahead are withheld from block sync. */
-  let isWithheld = false;
-  let headStartTimer: NodeJS.Timeout | undefined;
-  /** Until it fires, a download may pause block sync. null: it may not. */
-  let pauseLimitTimer: NodeJS.Timeout | null = null;
-  /** The height of the ledger, and when it was first seen. */
-  let replayed: { readonly height: Height; readonly at: Millis } | null = null;
-
-  function isReplayStalled(): boolean {
-    if (replayed?.height !== ports.height()) replayed = { height: ports.height(), at: performance.now() };
-    return performance.now() - replayed.at >= REPLAY_STALL_MS;
-  }
-
-  const prefersReplay = (): boolean => ports.keepsBlocks() || (ports.hasRecentSnapshot() && !isReplayStalled());
-
-  const isFar = (height: Height): boolean =>
-    replayBlocksMax !== null && height > ports.height() + replayBlocksMax && !prefersReplay();
+  const isFar = judgeDistance(ports);
+  const hold = new Hold(ports, claims);
 
   const peersFarAhead = (): PublicKey[] =>
     [...claims.entries()]
@@ -104,46 +150,20 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
       .sort((a, b) => b[1] - a[1])
       .map(([peer]) => peer);
 
-  function pauseBlockSync(): void {
-    if (pauseLimitTimer === null) return;
-    clearTimeout(headStartTimer);
-    isWithheld = true;
-    blocks.pause();
-  }
-
-  function resumeBlockSync(): void {
-    clearTimeout(headStartTimer);
-    isWithheld = false;
-    blocks.resume();
-    for (const [peer, height] of claims) blocks.setPeerHeight(peer, height);
-  }
-
-  function clearPauseLimit(): void {
-    if (pauseLimitTimer !== null) clearTimeout(pauseLimitTimer);
-    pauseLimitTimer = null;
-  }
-
   async function search(replayMax: number): Promise<void> {
     const failed = Promise.withResolvers<void>();
     searchFailed = failed.promise;
     hasUnfinished = true;
-    isWithheld = true;
-    headStartTimer = setTimeout(resumeBlockSync, ports.headStartMs);
-    pauseLimitTimer = setTimeout(() => {
-      clearPauseLimit();
-      resumeBlockSync();
-    }, ports.pauseMsMax);
-    const heightMin = () => ports.height() + replayMax + 1;
+    hold.begin();
     const isFetched = await ports.fetchSnapshot({
-      heightMin,
+      heightMin: () => ports.height() + replayMax + 1,
       peers: peersFarAhead,
-      fetchStarted: pauseBlockSync,
-      fetchFailed: resumeBlockSync,
+      fetchStarted: () => hold.pause(),
+      fetchFailed: () => hold.release(),
       signal: abort.signal,
     });
     if (abort.signal.aborted) return;
-    clearTimeout(headStartTimer);
-    clearPauseLimit();
+    hold.clearTimers();
     if (isFetched) return ports.fetched();
     for (const peer of claims.keys()) withoutSnapshot.add(peer);
     retryTimer ??= setTimeout(() => {
@@ -151,7 +171,7 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
       withoutSnapshot.clear();
     }, ports.pauseMsMax);
     running = null;
-    resumeBlockSync();
+    hold.release();
     claims.clear();
     failed.resolve();
   }
@@ -168,7 +188,7 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
     },
     syncTo(height, from) {
       // A withheld height is not lost: the peers will report it again.
-      if (!isWithheld || !isFar(height)) blocks.syncTo(height, from);
+      if (!hold.isWithholding || !isFar(height)) blocks.syncTo(height, from);
     },
     setPeerHeight(peer, height) {
       if (replayBlocksMax === null || !isFar(height) || withoutSnapshot.has(peer)) {
@@ -177,7 +197,7 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
       }
       claims.set(peer, height);
       running ??= search(replayBlocksMax).catch(ports.fatal);
-      if (!isWithheld) blocks.setPeerHeight(peer, height);
+      if (!hold.isWithholding) blocks.setPeerHeight(peer, height);
     },
     peerDown(peer) {
       claims.delete(peer);
@@ -187,9 +207,8 @@ export function createSnapshotSync(ports: SnapshotSyncPorts): SnapshotSync {
     fetch: blocks.fetch,
     withoutSnapshot: () => searchFailed,
     async stop() {
-      clearTimeout(headStartTimer);
+      hold.clearTimers();
       if (retryTimer !== null) clearTimeout(retryTimer);
-      clearPauseLimit();
       abort.abort();
       blocks.stop();
       await running;

@@ -1,7 +1,7 @@
 /** Tests which blocks count as delayed by their proposer. */
 import { expect, it } from 'vitest';
 import type { BlockId } from '../../../../ledger/types/ids.ts';
-import { createFutureBlocks } from '../../../../node/agreement/future-blocks.ts';
+import { createFutureBlocks } from '../../../../node/agreement/block-times.ts';
 import { createTestLedger, GENESIS_TIME } from '../../ledger/fixtures.ts';
 
 const [BLOCK, OTHER] = ['a', 'b'].map(digit => digit.repeat(64) as BlockId) as [BlockId, BlockId];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { watchLedgerTime } from '../../../../node/agreement/ledger-time.ts';
+import { watchLedgerTime } from '../../../../node/agreement/block-times.ts';
 
 it('warns once that the ledger is further ahead than two clocks may differ, and says when that is over', () => {
   const logged: object[] = [];

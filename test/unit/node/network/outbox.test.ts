@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { DIRECT_QUEUE_BYTES_MAX, DIRECT_QUEUE_MESSAGES_MAX } from '../../../../node/limits.ts';
 import { createFrameReader } from '../../../../node/network/framing.ts';
-import { createOutbox, DIRECT_WRITE_BYTES } from '../../../../node/network/outbox.ts';
+import { DIRECT_WRITE_BYTES, Outbox } from '../../../../node/network/outbox.ts';
 import type { SendWindow } from '../../../../node/network/send-window.ts';
 import { collectGarbage } from '../../../support/garbage-collection.ts';
 import { messagesOf, wait } from './nodes.ts';
@@ -16,7 +16,7 @@ function setup(window?: SendWindow) {
   let drain: () => void = () => {};
   let drained: Promise<void> = Promise.resolve();
   let dropped = 0;
-  const outbox = createOutbox(
+  const outbox = new Outbox(
     {
       get writable() {
         return open;

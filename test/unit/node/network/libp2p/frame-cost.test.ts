@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { concatBytes } from '../../../../../ledger/types/bytes.ts';
 import { STREAM_OPENING_FRAMES } from '../../../../../node/limits.ts';
-import { frameCost } from '../../../../../node/network/libp2p/frame-cost.ts';
+import { frameCost } from '../../../../../node/network/libp2p/yamux-frame.ts';
 import { yamuxFrame } from './yamux-frame.ts';
 
 const data = (length: number) => yamuxFrame(0, 0, 1, length, new Uint8Array(length).fill(255));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { concatBytes } from '../../../../../ledger/types/bytes.ts';
-import { SLICE_BYTES_MAX, sliceFrame } from '../../../../../node/network/libp2p/frame-slices.ts';
+import { SLICE_BYTES_MAX, sliceFrame } from '../../../../../node/network/libp2p/yamux-frame.ts';
 import { yamuxFrame } from './yamux-frame.ts';
 
 const [SYN, ACK, FIN] = [1, 2, 4];

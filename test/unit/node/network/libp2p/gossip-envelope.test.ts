@@ -2,7 +2,7 @@ import { RPC } from '@libp2p/gossipsub/message';
 import { expect, it } from 'vitest';
 import { concatBytes } from '../../../../../ledger/types/bytes.ts';
 import { GOSSIP_MESSAGE_BYTES_MAX } from '../../../../../node/limits.ts';
-import { envelopeBytes } from '../../../../../node/network/libp2p/gossip-envelope.ts';
+import { envelopeBytes } from '../../../../../node/network/libp2p/gossip-streams.ts';
 import { gossipMessage } from './gossip-frame.ts';
 
 it.each([0, 127, 128, 2 ** 14, GOSSIP_MESSAGE_BYTES_MAX])(

@@ -4,7 +4,7 @@ import {
   CREDIT_BYTES_MIN,
   CREDITED_STREAMS_MAX,
   coalesceWindowUpdates,
-} from '../../../../../node/network/libp2p/window-credit.ts';
+} from '../../../../../node/network/libp2p/yamux-frame.ts';
 import { yamuxFrame } from './yamux-frame.ts';
 
 const credit = (stream: number, bytes: number) => yamuxFrame(1, 0, stream, bytes);
