@@ -51,12 +51,12 @@ interface ItemLabel {
 }
 
 /** Returns the label of an item by its canonical Digital Link. */
-export type ItemLabels = (id: string) => ItemLabel;
+type ItemLabels = (id: string) => ItemLabel;
 
 const FUNCTIONAL_NAME = 'urn:epcglobal:cbv:mda:functionalName';
 
 /** Asks a node for the master data of the products and containers among `ids`. */
-export async function fetchItemLabels(rpc: Rpc, ids: readonly string[]): Promise<ItemLabels> {
+async function fetchItemLabels(rpc: Rpc, ids: readonly string[]): Promise<ItemLabels> {
   const found = unwrap(await rpc.call('supply_getMasterData', { ids: [...new Set(ids.map(classUriOf))] }));
   return id => {
     const { record } = found.find(each => each.id === classUriOf(id))!;
@@ -67,7 +67,7 @@ export async function fetchItemLabels(rpc: Rpc, ids: readonly string[]): Promise
   };
 }
 
-export const amountText = (quantity: string, unit: string | null): string =>
+const amountText = (quantity: string, unit: string | null): string =>
   unit === null ? quantity : `${quantity} ${UNIT_SYMBOLS.get(unit) ?? unit}`;
 
 export interface RecallLine {
