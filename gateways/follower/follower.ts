@@ -8,6 +8,7 @@ import { otherNetworkFault } from '../../client/rpc/node-faults.ts';
 import type { CallOptions, Rpc } from '../../client/rpc/rpc.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { checkRulesKnown } from '../../ledger/system/validators/rules.ts';
+import { assert } from '../../ledger/types/assert.ts';
 import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
 
@@ -42,6 +43,7 @@ export interface FollowerOptions {
 
 /** How old the known final height may be while blocks are read. The lag that users see is computed from it. */
 const FINAL_HEIGHT_AGE_MS_MAX = 1_000;
+const LONG_POLL_MS = 10_000;
 
 export const cursorAfter = ({ id, header }: FullBlock): Cursor => ({
   height: header.height + 1,
@@ -51,13 +53,13 @@ export const cursorAfter = ({ id, header }: FullBlock): Cursor => ({
 
 /** Several readers may share one. */
 export class Follower {
-  readonly genesisId: string;
   readonly follows: boolean;
   /** For other calls that go with reading. They wait for nodes as the follower does. */
   readonly callOptions: CallOptions & { readonly signal: AbortSignal };
   readonly #rpc: Rpc;
   readonly #acceptsAnyRules: boolean;
   readonly #anew: string;
+  #genesisId: string | undefined;
   #finalHeight: Height = -1;
   /** The id of the newest block, once its network and rules are checked. */
   #checkedBlock: string | null = null;
@@ -65,22 +67,25 @@ export class Follower {
 
   /** Unless it follows, it gives up on nodes that have never answered: their address may be wrong. */
   static async open(options: FollowerOptions): Promise<Follower> {
-    const { rpc, follow, signal, onRetry, retryTimeoutMs = Number.POSITIVE_INFINITY } = options;
-    const patiently = { retryTimeoutMs, signal, ...(onRetry && { onRetry }) };
-    const first = follow ? patiently : { signal };
-    const genesisId = options.genesisId ?? unwrap(await rpc.call('chain_getStatus', {}, first)).genesisId;
-    const follower = new Follower(options, genesisId, patiently);
-    await follower.refresh(first);
+    const follower = new Follower(options);
+    await follower.refresh(options.follow ? follower.callOptions : { signal: options.signal });
     return follower;
   }
 
-  private constructor(options: FollowerOptions, genesisId: string, callOptions: Follower['callOptions']) {
-    this.genesisId = genesisId;
+  /** Asks no node yet, so that a server can start while they are down. Call {@link refresh} before anything else. */
+  constructor(options: FollowerOptions) {
+    const { signal, onRetry, retryTimeoutMs = Number.POSITIVE_INFINITY } = options;
+    this.#genesisId = options.genesisId;
     this.follows = options.follow;
-    this.callOptions = callOptions;
+    this.callOptions = { retryTimeoutMs, signal, ...(onRetry && { onRetry }) };
     this.#rpc = options.rpc;
     this.#acceptsAnyRules = options.acceptsAnyRules ?? false;
     this.#anew = options.anew ?? 'begin anew';
+  }
+
+  get genesisId(): string {
+    assert(this.#genesisId !== undefined, 'a follower is refreshed before it is used');
+    return this.#genesisId;
   }
 
   /** The last final block that is known. */
@@ -99,6 +104,24 @@ export class Follower {
     return { id, header };
   }
 
+  /** Resolves when the block is final, or after some seconds. */
+  async waitFor(height: Height): Promise<void> {
+    await this.#blockAt(height, LONG_POLL_MS);
+  }
+
+  /** Throws OTHER_HISTORY unless the nodes still have a block that was read. A pruned one cannot be compared. */
+  async checkHistory(height: Height, id: string, anew: string): Promise<void> {
+    const block = await this.#blockAt(height, 0);
+    if (block !== 'PRUNED') checkSameBlock(height, id, block === 'NOT_FOUND' ? null : block.id, anew);
+  }
+
+  async #blockAt(height: Height, timeoutMs: number): Promise<Pick<FullBlock, 'id'> | 'NOT_FOUND' | 'PRUNED'> {
+    const options = { ...this.callOptions, longPollMs: timeoutMs };
+    const block = await this.#rpc.call('chain_getBlock', { height, timeoutMs }, options);
+    const code = block.ok ? null : block.error.code;
+    return code === 'NOT_FOUND' || code === 'PRUNED' ? code : unwrap(block);
+  }
+
   #withHint({ code, message, data = {} }: Fault): FaultError {
     const hint = `give nodes of the former network in --rpc; if it was created again, ${this.#anew}`;
     return new FaultError({ code, message, hint, data });
@@ -114,6 +137,7 @@ export class Follower {
 
   async #checkNetwork(options: CallOptions): Promise<void> {
     const { genesisId, rulesVersion } = unwrap(await this.#rpc.call('chain_getStatus', {}, options));
+    this.#genesisId ??= genesisId;
     if (genesisId !== this.genesisId)
       throw this.#withHint(otherNetworkFault('the node that answers', this.genesisId, genesisId));
     if (!this.#acceptsAnyRules) unwrap(checkRulesKnown(rulesVersion, RULES_VERSION_MAX));

@@ -62,10 +62,14 @@ export function createCatalogue(store: Store, ledger: Ledger, stopped: AbortSign
   }
 
   async function catchUp(): Promise<true> {
-    for (const { horizon: until } = await ledger.newest(); readUntil() < until; await reading)
-      reading ??= read(until).finally(() => {
+    const { horizon } = await ledger.newest();
+    // A reading that another request has begun may end before this horizon.
+    while (readUntil() < horizon) {
+      reading ??= read(horizon).finally(() => {
         reading = null;
       });
+      await reading;
+    }
     return true;
   }
 

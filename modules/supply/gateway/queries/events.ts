@@ -5,6 +5,7 @@ import { cbvFormatOf, epcFormatOf } from '../http/negotiation.ts';
 import { badParameter, type Pages } from '../http/pages.ts';
 import type { Call } from '../http/route.ts';
 import { queryDocumentXml } from '../xml/events.ts';
+import { recordTimeOf, timeText } from './follow.ts';
 import type { Repository } from './repository.ts';
 import { resultsOf } from './results.ts';
 
@@ -41,9 +42,8 @@ export async function answerEvents(
   let next = page.next && new URLSearchParams([...page.next].filter(([name, value]) => first.get(name) !== value));
   if (page.events.length > skip + perPage) {
     // A node returns a sorted result at once. Events that are recorded later must not shift its pages.
-    const newest = Math.max(...page.events.map(event => Date.parse(event.get('recordTime') as string)));
-    const end = new Date(newest + 1).toISOString();
-    next = new URLSearchParams({ [SKIP]: String(skip + perPage), LT_recordTime: end });
+    const newest = Math.max(...page.events.map(recordTimeOf));
+    next = new URLSearchParams({ [SKIP]: String(skip + perPage), LT_recordTime: timeText(newest + 1) });
   }
   const results = resultsOf({ ...page, events: page.events.slice(skip, skip + perPage) }, { epcFormat, ...named });
   return {

@@ -5,7 +5,7 @@ import { FINAL_HEIGHT_HEADER, GENESIS_HEADER, postTo, readText } from '../../../
 import type { NetworkPin } from '../../../../client/rpc/network-pin.ts';
 import { type NodeUrl, parseNodeUrls } from '../../../../client/rpc/node-url.ts';
 import { SeenHeight, seenOf } from '../../../../client/rpc/seen-height.ts';
-import { pause } from '../../../../client/rpc/timer.ts';
+import { createDeadline, pause } from '../../../../client/rpc/timer.ts';
 import { tryParseJson } from '../../../../client/rpc/untrusted-json.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Height } from '../../../../ledger/types/ids.ts';
@@ -35,6 +35,7 @@ const ANSWER_MS = 30_000;
 /** Rounds over all nodes while some are busy, or a block behind. */
 const ROUNDS = 5;
 const ROUND_PAUSE_MS = 300;
+const EACH_ONCE = { endsAt: Number.POSITIVE_INFINITY, mayRetry: false };
 
 /** Keeps numbers as they were written. The ledger's own parser would refuse a deep event inside its document. */
 const parseExact = (text: string): Json =>
@@ -63,6 +64,7 @@ type Reply = Result<NodePage | Refusal, Fault>;
 /** The code tells whether the node may have an answer in a moment. */
 const miss = (code: string, message: string): Reply => err({ code, message, hint: '' });
 const BEHIND = miss('NOT_CURRENT', 'is behind');
+const SILENT = miss('UNREACHABLE', 'does not answer');
 
 function replyOf({ status, headers }: Response, text: string): Reply {
   if (status === 200) {
@@ -106,25 +108,19 @@ export class Repository {
   async get(path: string, params: URLSearchParams, { extensions = '', signal }: Reading = {}): Promise<NodePage> {
     const target = `${path}?${writeParams(params)}`;
     for (let round = 1; ; round++) {
-      const misses: Fault[] = [];
-      const answer = await this.#failOver(
-        { endsAt: Number.POSITIVE_INFINITY, mayRetry: false },
-        async (node, cancelled) => {
-          const ended = AbortSignal.any([cancelled, AbortSignal.timeout(ANSWER_MS), signal ?? cancelled]);
-          const reply = await this.#ask(node, target, extensions, ended).catch(() =>
-            miss('UNREACHABLE', 'does not answer'),
-          );
-          if (!reply.ok) misses.push({ ...reply.error, message: `${node.url} ${reply.error.message}` });
-          return reply;
-        },
-      );
+      const reasons: string[] = [];
+      const answer = await this.#failOver(EACH_ONCE, async (node, cancelled) => {
+        const deadline = createDeadline(ANSWER_MS, cancelled, signal);
+        const reply = await this.#ask(node, target, extensions, deadline.signal).catch(() => SILENT);
+        deadline.release();
+        if (!reply.ok) reasons.push(`${node.url} ${reply.error.message}`);
+        return reply;
+      });
       signal?.throwIfAborted();
       if (answer.ok) return answer.value instanceof Refusal ? Promise.reject(answer.value) : answer.value;
-      if (round === ROUNDS || !misses.some(({ code }) => code === 'BUSY' || code === 'NOT_CURRENT'))
-        throw unavailable(
-          misses.map(({ message }) => message).join('; '),
-          'try again later, or check the nodes in --rpc',
-        );
+      // The failover returns the most hopeful of the faults.
+      if (round === ROUNDS || !['BUSY', 'NOT_CURRENT'].includes(answer.error.code))
+        throw unavailable(reasons.join('; '), 'try again later, or check the nodes in --rpc');
       await pause(ROUND_PAUSE_MS * round, signal);
     }
   }

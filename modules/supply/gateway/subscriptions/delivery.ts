@@ -73,15 +73,11 @@ const reasonOf = (error: Error): string =>
 export const startOf = ({ initialRecordTime }: Controls): Millis | null =>
   initialRecordTime === null ? null : Math.max(0, Date.parse(initialRecordTime));
 
-class Delivery {
+export class Delivery {
   readonly #subscription: Subscription;
   readonly #ports: DeliveryPorts;
   readonly #query: StandingQuery;
-  #genesisId: string | undefined;
-  #lastBlock: BlockMark | undefined;
-  #minRecordTime: Millis;
-  #dueAt: Millis | null;
-  #lastNotifiedAt: Millis | null;
+  readonly #progress: { -readonly [K in keyof Progress]: Progress[K] };
   /** The length of the shortest text with several events that was too large for the subscriber. */
   #refusedLength = Number.POSITIVE_INFINITY;
   /** The length from which a text with several events may take the subscriber too long. */
@@ -95,13 +91,11 @@ class Delivery {
     this.#subscription = subscription;
     this.#ports = ports;
     this.#query = { params, extensions: subscription.query.extensions };
-    this.#genesisId = subscription.genesisId;
-    this.#lastBlock = subscription.lastBlock;
-    this.#minRecordTime = subscription.minRecordTime;
-    this.#dueAt = subscription.dueAt;
-    this.#lastNotifiedAt = subscription.lastNotifiedAt;
+    const { genesisId, lastBlock, minRecordTime, dueAt, lastNotifiedAt } = subscription;
+    this.#progress = { genesisId, lastBlock, minRecordTime, dueAt, lastNotifiedAt };
   }
 
+  /** Resolves when the signal is aborted. Rejects only as `onOtherLedger` does. */
   async serve(): Promise<void> {
     const { signal } = this.#ports;
     try {
@@ -130,7 +124,7 @@ class Delivery {
       throw error;
     }
     this.#slowLength *= GROWTH;
-    this.#lastNotifiedAt = Date.now();
+    this.#progress.lastNotifiedAt = Date.now();
     return true;
   }
 
@@ -138,7 +132,7 @@ class Delivery {
     if (await this.#retry(() => this.#offer(batch))) return;
     const middle = Math.ceil(batch.events.length / 2);
     await this.#notify({ ...batch, events: batch.events.slice(0, middle) });
-    this.#minRecordTime = recordTimeOf(batch.events[middle - 1]!);
+    this.#progress.minRecordTime = recordTimeOf(batch.events[middle - 1]!);
     this.#advance();
     await this.#notify({ ...batch, events: batch.events.slice(middle) });
   }
@@ -146,13 +140,7 @@ class Delivery {
   #advance(): void {
     const { onProgress, onError, signal } = this.#ports;
     signal.throwIfAborted();
-    onProgress({
-      genesisId: this.#genesisId,
-      lastBlock: this.#lastBlock,
-      minRecordTime: this.#minRecordTime,
-      dueAt: this.#dueAt,
-      lastNotifiedAt: this.#lastNotifiedAt,
-    });
+    onProgress({ ...this.#progress });
     onError(null);
   }
 
@@ -170,36 +158,33 @@ class Delivery {
   async #run(): Promise<void> {
     const { ledger, send, signal } = this.#ports;
     const { schedule, reportIfEmpty } = this.#subscription;
-    if (this.#dueAt === null) await ledger.waitPast(this.#minRecordTime);
-    else while (Date.now() < this.#dueAt) await pause(Math.min(this.#dueAt - Date.now(), WAIT_MS_MAX), signal);
+    const progress = this.#progress;
+    if (progress.dueAt === null) await ledger.waitPast(progress.minRecordTime);
+    else while (Date.now() < progress.dueAt) await pause(Math.min(progress.dueAt - Date.now(), WAIT_MS_MAX), signal);
     const { genesisId, block, horizon: until } = await ledger.newest();
-    this.#genesisId ??= genesisId;
-    checkSameNetwork('the subscription', this.#genesisId, genesisId, 'subscribe again');
-    if (until > this.#minRecordTime) {
-      if (this.#lastBlock !== undefined) await ledger.checkHistory(this.#lastBlock, block);
-      this.#lastBlock = block;
-    } else if (this.#dueAt === null) return this.#advance();
-    // Who asks for events since long ago wants all that there are. Only a position that was reached can be lost.
-    let mayHaveGap = this.#minRecordTime !== startOf(this.#subscription);
+    progress.genesisId ??= genesisId;
+    checkSameNetwork('the subscription', progress.genesisId, genesisId, 'subscribe again');
+    if (until > progress.minRecordTime) {
+      if (progress.lastBlock !== undefined) await ledger.checkHistory(progress.lastBlock, block);
+      progress.lastBlock = block;
+    } else if (progress.dueAt === null) return this.#advance();
+    // An `initialRecordTime` before the oldest block of the node asks for all that it has, and is no gap.
+    let mayHaveGap = progress.minRecordTime !== startOf(this.#subscription);
     let last: Batch | null = null;
     let count = 0;
-    for await (const batch of ledger.batches(this.#query, this.#minRecordTime, until, signal)) {
-      if (mayHaveGap && Date.parse(batch.recordedSince) > this.#minRecordTime)
-        await this.#retry(() => send(JSON.stringify(lostEvents(this.#minRecordTime, batch).problem)));
+    for await (const batch of ledger.batches(this.#query, progress.minRecordTime, until, signal)) {
+      if (mayHaveGap && Date.parse(batch.recordedSince) > progress.minRecordTime)
+        await this.#retry(() => send(JSON.stringify(lostEvents(progress.minRecordTime, batch).problem)));
       if (batch.events.length > 0) await this.#notify(batch);
       last = batch;
       count += batch.events.length;
-      this.#minRecordTime = batch.resumeAt;
+      progress.minRecordTime = batch.resumeAt;
       mayHaveGap = false;
       this.#advance();
     }
     if (schedule === null) return;
     if (count === 0 && reportIfEmpty) await this.#notify(last!);
-    this.#dueAt = nextRun(schedule, Math.max(Date.now(), this.#dueAt!));
+    progress.dueAt = nextRun(schedule, Math.max(Date.now(), progress.dueAt!));
     this.#advance();
   }
 }
-
-/** Resolves when the signal is aborted. Rejects only as `onOtherLedger` does. */
-export const deliver = (subscription: Subscription, ports: DeliveryPorts): Promise<void> =>
-  new Delivery(subscription, ports).serve();

@@ -4,35 +4,21 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { withoutPassword } from '../../../../client/rpc/node-url.ts';
 import { compareText } from '../../../../ledger/types/bytes.ts';
-import type { Millis } from '../../../../ledger/types/ids.ts';
 import type { Refusal } from '../http/answer.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
 import type { Channel } from '../http/websocket.ts';
-import type { Ledger } from '../queries/follow.ts';
+import { type Ledger, timeText } from '../queries/follow.ts';
 import type { NamedQuery } from '../queries/named-query.ts';
 import type { Table } from '../store.ts';
 import type { AllowedHosts } from './allowed-hosts.ts';
 import { badControls, type Controls, nextRun } from './controls.ts';
-import { type DeliveryPorts, deliver, type Progress, type Subscription, startOf } from './delivery.ts';
+import { Delivery, type DeliveryPorts, type Progress, type Subscription, startOf } from './delivery.ts';
 import { checkTarget, notifyTarget, type Target } from './webhook.ts';
 
 export interface Webhook extends Subscription, Target {}
 
 /** What clients see of a webhook: not its secrets. */
 export type WebhookView = ReturnType<typeof viewOf>;
-
-export interface Subscriptions {
-  /** Checks the controls, and fixes the time from which on events are delivered. */
-  prepare(query: NamedQuery, controls: Controls, epcFormat: EpcFormat): Promise<Subscription>;
-  /** Returns once the webhook is on the disk. */
-  addWebhook(subscription: Subscription, target: Target): WebhookView;
-  /** Resolves when the subscription has ended. */
-  stream(subscription: Subscription, channel: Channel): Promise<void>;
-  /** In the order of their ids. */
-  webhooksOf(query: NamedQuery): readonly WebhookView[];
-  end(subscriptionID: string): void;
-  endAllOf(query: NamedQuery): void;
-}
 
 interface SubscriptionPorts {
   readonly webhooks: Table<Webhook>;
@@ -54,8 +40,6 @@ interface Running {
 const WEBHOOKS_MAX = 256;
 /** How far the stored position may lag while nothing is delivered. Otherwise each block would cost a write. */
 const UNSAVED_MS_MAX = 60_000;
-
-const timeText = (time: Millis): string => new Date(time).toISOString();
 
 const viewOf = (webhook: Webhook, error: string | null) => ({
   subscriptionID: webhook.subscriptionID,
@@ -79,26 +63,90 @@ export const newestNetworkOf = (webhooks: Table<Webhook>): string | undefined =>
     .sort((a, b) => a.createdAt - b.createdAt)
     .findLast(({ genesisId }) => genesisId !== undefined)?.genesisId;
 
-export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
-  const { webhooks, ledger, allowedHosts, onSubscription, stopped } = ports;
-  const running = new Map<string, Running>();
+const runningOf = ({ query }: Subscription, webhook: Webhook | null): Running => ({
+  queryName: query.name,
+  ended: new AbortController(),
+  webhook,
+  error: null,
+});
 
-  async function serve(
-    subscription: Subscription,
-    entry: Running,
-    own: Pick<DeliveryPorts, 'send' | 'onProgress' | 'onOtherLedger' | 'signal'>,
-  ) {
-    const { subscriptionID } = subscription;
-    running.set(subscriptionID, entry);
-    function onError(reason: string | null): void {
-      if (reason !== entry.error) onSubscription(subscriptionID, reason);
-      entry.error = reason;
-    }
-    await deliver(subscription, { ...own, ledger, onError }).finally(() => running.delete(subscriptionID));
+export class Subscriptions {
+  readonly #ports: SubscriptionPorts;
+  readonly #running = new Map<string, Running>();
+
+  constructor(ports: SubscriptionPorts) {
+    this.#ports = ports;
+    for (const [, webhook] of ports.webhooks.list()) this.#startWebhook(webhook);
   }
 
-  function startWebhook(webhook: Webhook): void {
-    const entry: Running = { queryName: webhook.query.name, ended: new AbortController(), webhook, error: null };
+  /** Checks the controls, and fixes the time from which on events are delivered. */
+  async prepare(query: NamedQuery, controls: Controls, epcFormat: EpcFormat): Promise<Subscription> {
+    const limit = ['eventCountLimit', 'maxEventCount'].find(name => name in query.query);
+    if (limit !== undefined)
+      throw badControls(`a subscription gets all events, and cannot have ${limit}`, 'create a query without it');
+    const start = startOf(controls);
+    const newest = start === null ? await this.#ports.ledger.newest() : null;
+    const createdAt = Date.now();
+    const dueAt = controls.schedule && nextRun(controls.schedule, createdAt);
+    return {
+      ...controls,
+      subscriptionID: randomUUID(),
+      query,
+      epcFormat,
+      createdAt,
+      genesisId: newest?.genesisId,
+      lastBlock: newest?.block,
+      minRecordTime: start ?? newest!.horizon,
+      dueAt,
+      lastNotifiedAt: null,
+    };
+  }
+
+  /** Returns once the webhook is on the disk. */
+  addWebhook(subscription: Subscription, target: Target): WebhookView {
+    const { webhooks, allowedHosts } = this.#ports;
+    checkTarget(allowedHosts, target);
+    if (webhooks.list().length >= WEBHOOKS_MAX) throw badControls(`there are ${WEBHOOKS_MAX} webhooks`, 'delete some');
+    const webhook = { ...subscription, ...target };
+    webhooks.set([webhook.subscriptionID, webhook]);
+    this.#startWebhook(webhook);
+    return viewOf(webhook, null);
+  }
+
+  /** Resolves when the subscription has ended. */
+  async stream(subscription: Subscription, channel: Channel): Promise<void> {
+    const entry = runningOf(subscription, null);
+    const signal = AbortSignal.any([this.#ports.stopped, entry.ended.signal, channel.signal]);
+    // The client of a WebSocket cannot look up why nothing arrives.
+    async function onOtherLedger(refusal: Refusal): Promise<never> {
+      await channel.send(JSON.stringify(refusal.problem));
+      throw refusal;
+    }
+    const serving = this.#serve(subscription, entry, { signal, send: channel.send, onOtherLedger, onProgress() {} });
+    // The delivery may notice the end only with the next block.
+    await Promise.race([serving, once(signal, 'abort')]);
+  }
+
+  /** In the order of their ids. */
+  webhooksOf({ name }: NamedQuery): readonly WebhookView[] {
+    return [...this.#running.values()]
+      .flatMap(({ webhook, error }) => (webhook?.query.name === name ? viewOf(webhook, error) : []))
+      .sort((a, b) => compareText(a.subscriptionID, b.subscriptionID));
+  }
+
+  end(subscriptionID: string): void {
+    this.#ports.webhooks.delete(subscriptionID);
+    this.#running.get(subscriptionID)?.ended.abort();
+    this.#running.delete(subscriptionID);
+  }
+
+  endAllOf({ name }: NamedQuery): void {
+    for (const [subscriptionID, { queryName }] of this.#running) if (queryName === name) this.end(subscriptionID);
+  }
+
+  #startWebhook(webhook: Webhook): void {
+    const { webhooks, allowedHosts, stopped } = this.#ports;
+    const entry = runningOf(webhook, webhook);
     const signal = AbortSignal.any([stopped, entry.ended.signal]);
     let saved: Progress = webhook;
     function onProgress(progress: Progress): void {
@@ -109,75 +157,21 @@ export function startSubscriptions(ports: SubscriptionPorts): Subscriptions {
       webhooks.set([webhook.subscriptionID, entry.webhook]);
       saved = progress;
     }
-    void serve(webhook, entry, { signal, onProgress, send: text => notifyTarget(allowedHosts, webhook, text, signal) });
+    const send = (text: string) => notifyTarget(allowedHosts, webhook, text, signal);
+    void this.#serve(webhook, entry, { signal, onProgress, send });
   }
 
-  function end(subscriptionID: string): void {
-    webhooks.delete(subscriptionID);
-    running.get(subscriptionID)?.ended.abort();
-    running.delete(subscriptionID);
+  #serve(subscription: Subscription, entry: Running, own: Omit<DeliveryPorts, 'ledger' | 'onError'>): Promise<void> {
+    const { ledger, onSubscription } = this.#ports;
+    const { subscriptionID } = subscription;
+    this.#running.set(subscriptionID, entry);
+    function onError(reason: string | null): void {
+      if (reason !== entry.error) onSubscription(subscriptionID, reason);
+      entry.error = reason;
+    }
+    const delivery = new Delivery(subscription, { ...own, ledger, onError });
+    return delivery.serve().finally(() => this.#running.delete(subscriptionID));
   }
-
-  for (const [, webhook] of webhooks.list()) startWebhook(webhook);
-  return {
-    async prepare(query, controls, epcFormat) {
-      const limit = ['eventCountLimit', 'maxEventCount'].find(name => name in query.query);
-      if (limit !== undefined)
-        throw badControls(`a subscription gets all events, and cannot have ${limit}`, 'create a query without it');
-      const start = startOf(controls);
-      const newest = start === null ? await ledger.newest() : null;
-      const createdAt = Date.now();
-      const dueAt = controls.schedule && nextRun(controls.schedule, createdAt);
-      return {
-        ...controls,
-        subscriptionID: randomUUID(),
-        query,
-        epcFormat,
-        createdAt,
-        genesisId: newest?.genesisId,
-        lastBlock: newest?.block,
-        minRecordTime: start ?? newest!.horizon,
-        dueAt,
-        lastNotifiedAt: null,
-      };
-    },
-    addWebhook(subscription, target) {
-      checkTarget(allowedHosts, target);
-      if (webhooks.list().length >= WEBHOOKS_MAX)
-        throw badControls(`there are ${WEBHOOKS_MAX} webhooks`, 'delete some');
-      const webhook = { ...subscription, ...target };
-      webhooks.set([webhook.subscriptionID, webhook]);
-      startWebhook(webhook);
-      return viewOf(webhook, null);
-    },
-    async stream(subscription, channel) {
-      const entry: Running = {
-        queryName: subscription.query.name,
-        ended: new AbortController(),
-        webhook: null,
-        error: null,
-      };
-      const signal = AbortSignal.any([stopped, entry.ended.signal, channel.signal]);
-      // Its client cannot look up why nothing arrives.
-      async function onOtherLedger(refusal: Refusal): Promise<never> {
-        await channel.send(JSON.stringify(refusal.problem));
-        throw refusal;
-      }
-      // Without waiting for the next block.
-      await Promise.race([
-        serve(subscription, entry, { signal, send: channel.send, onOtherLedger, onProgress() {} }),
-        once(signal, 'abort'),
-      ]);
-    },
-    webhooksOf: ({ name }) =>
-      [...running.values()]
-        .flatMap(({ queryName, webhook, error }) =>
-          queryName === name && webhook !== null ? viewOf(webhook, error) : [],
-        )
-        .sort((a, b) => compareText(a.subscriptionID, b.subscriptionID)),
-    end,
-    endAllOf({ name }) {
-      for (const [subscriptionID, { queryName }] of running) if (queryName === name) end(subscriptionID);
-    },
-  };
 }
+
+export const startSubscriptions = (ports: SubscriptionPorts): Subscriptions => new Subscriptions(ports);
