@@ -21,7 +21,7 @@ interface RepeatedEvent {
 }
 
 /** What is recorded of an event. */
-interface EarlierRecord {
+export interface EarlierRecord {
   /** Whether the member of the sender recorded it. */
   readonly isOwn: boolean;
   readonly height: number;
@@ -56,10 +56,7 @@ export async function* fetchEarlierRecords<T extends RepeatedEvent>(
   const unsent = repeated.filter(
     ({ recordedAt }, i) => recordedAt === null && answers[i]!.ok && answers[i]!.value.value !== null,
   );
-  const open = await fetchOpen(
-    rpc,
-    unsent.map(({ event }) => event),
-  );
+  const open = await fetchOpen(rpc, unsent);
   for (const [i, event] of repeated.entries()) {
     let answer = answers[i]!;
     // The node has not reached that block yet.
@@ -75,27 +72,21 @@ export async function* fetchEarlierRecords<T extends RepeatedEvent>(
     const isOwn = account.ok && record.member === account.value.member;
     const conflictingId = isOwn && second !== null && first !== second ? first : null;
     const { height, transaction } = record;
-    yield [
-      event,
-      { isOwn, height, transaction, isVoid: record.void !== null, conflictingId, isOpen: open.has(event.event) },
-    ];
+    const isVoid = record.void !== null;
+    yield [event, { isOwn, height, transaction, isVoid, conflictingId, isOpen: open.has(event) }];
   }
 }
 
 /** Includes the events of which the node does not tell whether they are flagged: the ledger then decides. */
-async function fetchOpen(rpc: Rpc, events: readonly EpcisEvent[]): Promise<ReadonlySet<EpcisEvent>> {
-  if (events.length === 0) return new Set();
+async function fetchOpen(rpc: Rpc, repeated: readonly RepeatedEvent[]): Promise<ReadonlySet<RepeatedEvent>> {
+  if (repeated.length === 0) return new Set();
+  const keys = repeated.map(({ event }) => ({ key: conflicts.path(event.hash) }));
+  const singly = repeated.map(({ event }) => [event]);
   const [flags, uncommissioned] = await Promise.all([
-    rpc.callMany(
-      'state_get',
-      events.map(({ hash }) => ({ key: conflicts.path(hash) })),
-    ),
-    fetchUncommissioned(
-      rpc,
-      events.map(event => [event]),
-    ),
+    rpc.callMany('state_get', keys),
+    fetchUncommissioned(rpc, singly),
   ]);
   return new Set(
-    events.filter((_, i) => !flags[i]!.ok || flags[i]!.value.value !== null || uncommissioned[i]!.length > 0),
+    repeated.filter((_, i) => !flags[i]!.ok || flags[i]!.value.value !== null || uncommissioned[i]!.length > 0),
   );
 }

@@ -12,14 +12,7 @@ import { type CaptureResult, TOGETHER_BYTES_MAX, TOGETHER_MAX } from '../capture
 import type { SplitDocument } from '../client/epcis-document.ts';
 import type { AcceptedDocument, AcceptedDocuments, ErrorBehaviour } from './accepted-documents.ts';
 import { expandedBytes } from './document-limits.ts';
-import {
-  type CaptureJob,
-  createJobRecords,
-  type JobRecords,
-  NOT_IN_TIME,
-  type OnResult,
-  type Queued,
-} from './job-records.ts';
+import { type CaptureJob, JobRecords, NOT_IN_TIME, type OnResult, type Queued } from './job-records.ts';
 import { Retries } from './retries.ts';
 
 /** Thrown by `capture` for a single document, to end its job. After any other fault it is tried again. */
@@ -81,7 +74,7 @@ export class CaptureJobs {
   constructor(ports: JobPorts) {
     const { documents, statesOf, onResult, delayMs = DELAY_MS } = ports;
     this.#ports = ports;
-    this.#jobs = createJobRecords(onResult);
+    this.#jobs = new JobRecords(onResult);
     const enqueue = (queued: Queued): void => this.#enqueue(queued);
     this.#retries = new Retries({ jobs: this.#jobs, statesOf, enqueue, delayMs, signal: this.#stopped.signal });
     for (const document of documents.left) this.#accept(document, []);
@@ -164,9 +157,8 @@ export class CaptureJobs {
     try {
       // Ask for a node first: reading a long document takes seconds, in which no request is answered.
       if (wasLate) await statesOf([]);
-      const first = this.#queue.slice(0, this.#countMax);
-      const alone = first.findIndex(({ document }) => document.behaviour === 'rollback');
-      read = await readFirst(alone < 0 ? first : first.slice(0, alone || 1), parse, error => this.#fail(error));
+      const first = firstTogether(this.#queue.slice(0, this.#countMax));
+      read = await readFirst(first, parse, error => this.#fail(error));
       if (read.length === 0) return false;
       results = await capture(read, signal, first[0]!.document.behaviour);
     } catch (error) {
@@ -216,6 +208,13 @@ export class CaptureJobs {
     this.#enqueue({ job, document, notices, events: [], states: null });
     return job;
   }
+}
+
+/** A document with `rollback` is captured by itself, after those before it. */
+function firstTogether(queue: readonly Queued[]): readonly Queued[] {
+  const rollback = queue.findIndex(({ document }) => document.behaviour === 'rollback');
+  if (rollback === 0) return queue.slice(0, 1);
+  return rollback < 0 ? queue : queue.slice(0, rollback);
 }
 
 /** Reads as many documents as are captured together. Calls `fail` if the first one is invalid or withdrawn. */

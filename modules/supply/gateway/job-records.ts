@@ -1,8 +1,7 @@
 /** The capture jobs of EPCIS 2.0, by which senders learn what became of their documents. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { CaptureResult, EventResult } from '../capture/capture.ts';
-import { captureAlertText } from '../capture/capture.ts';
+import { type CaptureResult, captureAlertText, type EventResult } from '../capture/results.ts';
 import type { AcceptedDocument, ErrorBehaviour } from './accepted-documents.ts';
 
 /** An error of one event, in the form of RFC 7807. */
@@ -51,20 +50,6 @@ export type OnResult = (job: CaptureJob, captured: CaptureResult | null, refused
 export interface EndedJob {
   readonly job: CaptureJob;
   readonly captured: CaptureResult | null;
-}
-
-export interface JobRecords {
-  begin(document: AcceptedDocument): CaptureJob;
-  /** Replaces a job that goes on with errors, and reports them if they are new. */
-  update(job: CaptureJob, captured: CaptureResult): void;
-  /** Ends a job. Removes its document, or keeps it to be repaired. */
-  end(queued: Queued, captured: CaptureResult | null): void;
-  get(captureID: string): CaptureJob | null;
-  list(): readonly CaptureJob[];
-  /** For one caller, who must call it as soon as the job has begun: results are not kept. */
-  ended(captureID: string): Promise<EndedJob>;
-  /** Resolves when the documents of the jobs that have succeeded are removed. */
-  removed(): Promise<void>;
 }
 
 /** Jobs kept after their end, for senders that ask minutes later. Those with errors take more memory. */
@@ -127,61 +112,69 @@ export function keptWarnings(job: CaptureJob, captured: CaptureResult): Pick<Cap
   return warnings.length === 0 ? {} : { warnings };
 }
 
-export function createJobRecords(onResult: OnResult): JobRecords {
-  const jobs = new Map<string, CaptureJob>();
-  const succeeded: string[] = [];
-  const failed: string[] = [];
-  const waiters = new Map<string, (ended: EndedJob) => void>();
-  let removing = Promise.resolve();
+export class JobRecords {
+  readonly #onResult: OnResult;
+  readonly #jobs = new Map<string, CaptureJob>();
+  readonly #succeeded: string[] = [];
+  readonly #failed: string[] = [];
+  readonly #waiters = new Map<string, (ended: EndedJob) => void>();
+  #removing = Promise.resolve();
 
-  function end({ job, document }: Queued, captured: CaptureResult | null): void {
+  constructor(onResult: OnResult) {
+    this.#onResult = onResult;
+  }
+
+  begin({ captureID, createdAt, behaviour: captureErrorBehaviour }: AcceptedDocument): CaptureJob {
+    const job = { captureID, createdAt, running: true, success: true, captureErrorBehaviour, errors: [] };
+    this.#jobs.set(captureID, job);
+    return job;
+  }
+
+  /** Replaces a job that goes on with errors, and reports them if they are new. */
+  update(job: CaptureJob, captured: CaptureResult): void {
+    const before = this.#jobs.get(job.captureID);
+    this.#jobs.set(job.captureID, job);
+    if (!isDeepStrictEqual(job.errors, before?.errors)) this.#onResult(job, captured, null);
+  }
+
+  /** Ends a job. Removes its document, or keeps it to be repaired. */
+  end({ job, document }: Queued, captured: CaptureResult | null): void {
     let refusedPath: string | null = null;
     // If the file stays, the next start of the gateway captures it again, which records nothing twice.
     if (job.success) {
       const removed = document.remove().catch(() => {});
-      removing = removing.then(() => removed);
+      this.#removing = this.#removing.then(() => removed);
     } else
       try {
         refusedPath = document.refuse();
       } catch {}
     const { retriedUntil, ...rest } = job;
     const endedJob = { ...rest, finishedAt: new Date().toISOString(), running: false };
-    jobs.set(job.captureID, endedJob);
-    const [ended, keptMax] = job.success ? [succeeded, SUCCEEDED_KEPT] : [failed, FAILED_KEPT];
+    this.#jobs.set(job.captureID, endedJob);
+    const [ended, keptMax] = job.success ? [this.#succeeded, SUCCEEDED_KEPT] : [this.#failed, FAILED_KEPT];
     ended.push(job.captureID);
-    if (ended.length > keptMax) jobs.delete(ended.shift()!);
-    onResult(endedJob, captured, refusedPath);
-    waiters.get(job.captureID)?.({ job: endedJob, captured });
-    waiters.delete(job.captureID);
+    if (ended.length > keptMax) this.#jobs.delete(ended.shift()!);
+    this.#onResult(endedJob, captured, refusedPath);
+    this.#waiters.get(job.captureID)?.({ job: endedJob, captured });
+    this.#waiters.delete(job.captureID);
   }
 
-  return {
-    begin({ captureID, createdAt, behaviour }) {
-      const job: CaptureJob = {
-        captureID,
-        createdAt,
-        running: true,
-        success: true,
-        captureErrorBehaviour: behaviour,
-        errors: [],
-      };
-      jobs.set(captureID, job);
-      return job;
-    },
-    update(job, captured) {
-      const before = jobs.get(job.captureID);
-      jobs.set(job.captureID, job);
-      if (!isDeepStrictEqual(job.errors, before?.errors)) onResult(job, captured, null);
-    },
-    end,
-    get: captureID => jobs.get(captureID) ?? null,
-    list: () => [...jobs.values()].reverse(),
-    ended(captureID) {
-      const job = jobs.get(captureID)!;
-      return job.running
-        ? new Promise(resolve => waiters.set(captureID, resolve))
-        : Promise.resolve({ job, captured: null });
-    },
-    removed: () => removing,
-  };
+  get(captureID: string): CaptureJob | null {
+    return this.#jobs.get(captureID) ?? null;
+  }
+
+  list(): readonly CaptureJob[] {
+    return [...this.#jobs.values()].reverse();
+  }
+
+  /** For one caller, who must call it as soon as the job has begun: results are not kept. */
+  async ended(captureID: string): Promise<EndedJob> {
+    const job = this.#jobs.get(captureID)!;
+    return job.running ? new Promise(resolve => this.#waiters.set(captureID, resolve)) : { job, captured: null };
+  }
+
+  /** Resolves when the documents of the jobs that have succeeded are removed. */
+  removed(): Promise<void> {
+    return this.#removing;
+  }
 }

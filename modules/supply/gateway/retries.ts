@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { pause } from '../../../client/rpc/timer.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import type { CaptureResult } from '../capture/capture.ts';
+import type { CaptureResult } from '../capture/results.ts';
 import type { RefusalCode } from '../rules/refusals.ts';
 import { type JobRecords, keptWarnings, problemsOf, type Queued } from './job-records.ts';
 

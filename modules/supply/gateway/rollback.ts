@@ -3,18 +3,9 @@
 import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { FaultError, ok } from '../../../ledger/types/errors.ts';
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
-import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
-import {
-  type CapturePorts,
-  type CaptureResult,
-  countsOf,
-  failed,
-  readTogether,
-  refuseTakenIds,
-  resultOf,
-} from '../capture/capture.ts';
+import { OPERATIONS_MAX, type Operation } from '../../../ledger/types/transaction.ts';
+import { Capture, readTogether } from '../capture/capture.ts';
 import { commissioningWarnings } from '../capture/commissioning-checks.ts';
-import { fetchEarlierRecords } from '../capture/earlier-records.ts';
 import { supplyHint } from '../capture/hints.ts';
 import {
   describeOperations,
@@ -22,21 +13,32 @@ import {
   masterDataNotices,
   planMasterData,
 } from '../capture/master-data/record.ts';
-import { captureOperation, signWith } from '../capture/ports.ts';
+import { type CapturePorts, captureOperation, signWith } from '../capture/ports.ts';
+import { type CaptureResult, failed, resultOf } from '../capture/results.ts';
 import { shipmentWarnings } from '../capture/shipment-warnings.ts';
 import type { SplitDocument } from '../client/epcis-document.ts';
 import { capturedHashes } from '../queries/captured-events.ts';
-import type { VocabularyElement } from '../rules/master-data/describe.ts';
 import { DocumentRefused, mayPass } from './capture-jobs.ts';
 import { LIMIT_EXCEEDED, ROLLBACK_HINT } from './document-limits.ts';
 
 /** Throws {@link DocumentRefused} if any of the master data would be refused. */
-async function planDescribing(elements: readonly VocabularyElement[], ports: CapturePorts) {
-  const { changes, results } = await planMasterData([elements], ports, false);
-  const [refused] = results[0]!.refused;
-  if (refused === undefined) return { changes, described: { ...results[0]!, recorded: changes.length } };
-  const { code, concerns, hint } = refused;
-  throw new DocumentRefused({ code, message: `master data: ${code} (${concerns})`, hint });
+async function planDescribing({ masterData = [] }: SplitDocument, ports: CapturePorts) {
+  if (masterData.length === 0) return { operations: [], described: { notices: [] } };
+  if (!(await keepsMasterData(ports)))
+    throw new DocumentRefused({
+      code: 'UNKNOWN_OPERATION',
+      message: 'the network records master data only from version 6 of the rules on',
+      hint: 'leave it out, or send GS1-Capture-Error-Behaviour: proceed',
+    });
+  const { changes, results } = await planMasterData([masterData], ports, false);
+  const result = { ...results[0]!, recorded: changes.length };
+  const [refused] = result.refused;
+  if (refused !== undefined) {
+    const { code, concerns, hint } = refused;
+    throw new DocumentRefused({ code, message: `master data: ${code} (${concerns})`, hint });
+  }
+  const described = { masterData: result, notices: masterDataNotices(result) };
+  return { operations: describeOperations(changes), described };
 }
 
 /** The events of a receipt by capture. Each capture emits its outcome last. */
@@ -49,87 +51,64 @@ function byCapture(events: readonly LedgerEvent[]): readonly LedgerEvent[][] {
   return groups;
 }
 
-/** Throws {@link DocumentRefused}, or the fault of a node. */
-export async function captureAllOrNone(document: SplitDocument, ports: CapturePorts): Promise<CaptureResult> {
-  const { chainInfo, wallet, signal } = ports;
-  const rpc = ports.nodes[0]!;
-  const { parts, readable, declared, refused, notices } = (await readTogether([document], ports))[0]!;
-  const results = new Map(refused);
-  function resultWith(more: Partial<CaptureResult> = {}): CaptureResult {
-    // Only the event that caused a rollback has an error.
-    for (const part of readable)
-      if (!results.has(part.index))
-        results.set(part.index, { ...failed(part, '', ''), code: null, concerns: null, hint: null });
-    const events = parts.map(({ index }) => results.get(index)!);
-    return { events, counts: countsOf(events, ports), notices, firstUnrecorded: [], ...more };
-  }
-
-  // The ledger takes these for repeated events, and would keep the others.
-  const declaredHere = new Set(declared.map(({ event }) => event.hash));
-  const plain = readable.filter(({ event }) => event.declaration === null).map(part => ({ ...part, recordedAt: null }));
-  for await (const [part, { isOwn, isVoid, conflictingId }] of fetchEarlierRecords(rpc, wallet.address, plain))
-    if (isOwn && isVoid && !declaredHere.has(part.event.hash))
-      results.set(part.index, failed(part, 'DECLARED_ERROR', ''));
-    else if (conflictingId !== null) results.set(part.index, failed(part, 'SAME_CONTENT', conflictingId));
-  for (const [part, result] of await refuseTakenIds(readable, declaredHere, ports)) results.set(part.index, result);
-  if (results.size > 0) return resultWith();
-
-  // The order of `captureDocuments`: error declarations from the newest on, then events as they happened.
-  const byTime = readable.toSorted((a, b) => a.event.time - b.event.time);
-  const events = byTime.filter(({ event }) => event.declaration === null);
-  const ordered = [...byTime.filter(({ event }) => event.declaration !== null).reverse(), ...events];
-  const { masterData = [] } = document;
-  if (masterData.length > 0 && !(await keepsMasterData(ports)))
-    throw new DocumentRefused({
-      code: 'UNKNOWN_OPERATION',
-      message: 'the network records master data only from version 6 of the rules on',
-      hint: 'leave it out, or send GS1-Capture-Error-Behaviour: proceed',
-    });
-  const { changes, described } = await planDescribing(masterData, ports);
-  const ofMasterData = {
-    notices: [...notices, ...masterDataNotices(described)],
-    ...(masterData.length > 0 && { masterData: described }),
-  };
-  const operations = [...ordered.map(({ split }) => captureOperation(split, ports)), ...describeOperations(changes)];
-  if (operations.length === 0) return resultWith(ofMasterData);
+/** Throws {@link DocumentRefused} if no node will ever accept the transaction, so that it does not hold up the queue. */
+async function submitTogether(operations: readonly Operation[], ports: CapturePorts) {
+  const { nodes, chainInfo, signal } = ports;
   const { transactionBytesMax } = chainInfo.limits;
-  const tooLarge = () =>
-    new DocumentRefused({
+  const bytes = operations.reduce((sum, { payload }) => sum + payload.length, 0);
+  const mayFit = operations.length <= OPERATIONS_MAX && bytes <= transactionBytesMax;
+  const signed = mayFit ? await signWith(ports, operations) : null;
+  if (signed === null || signed.size > transactionBytesMax)
+    throw new DocumentRefused({
       code: LIMIT_EXCEEDED,
       message: `the document needs more than ${OPERATIONS_MAX} operations or ${transactionBytesMax} bytes`,
       hint: ROLLBACK_HINT,
     });
-  if (
-    operations.length > OPERATIONS_MAX ||
-    operations.reduce((sum, { payload }) => sum + payload.length, 0) > transactionBytesMax
-  )
-    throw tooLarge();
-  const signed = await signWith(ports, operations);
-  if (signed.size > transactionBytesMax) throw tooLarge();
-  const outcome = await submitUntilFinal(rpc, signed, signal && { signal });
-  // A document that no node will ever accept must not hold up the queue.
-  if (!outcome.ok)
-    throw mayPass(outcome.error.code) ? new FaultError(outcome.error) : new DocumentRefused(outcome.error);
-  const receipt = outcome.value;
+  const outcome = await submitUntilFinal(nodes[0]!, signed, signal && { signal });
+  if (outcome.ok) return { id: signed.id, receipt: outcome.value };
+  throw mayPass(outcome.error.code) ? new FaultError(outcome.error) : new DocumentRefused(outcome.error);
+}
 
+/** Only the events that caused a rollback have an error. */
+function rolledBack(capture: Capture): CaptureResult {
+  for (const part of capture.unfinished())
+    capture.finish(part, { ...failed(part, '', ''), code: null, concerns: null, hint: null });
+  return capture.resultFor(0);
+}
+
+/** Throws {@link DocumentRefused}, or the fault of a node. */
+export async function captureAllOrNone(document: SplitDocument, ports: CapturePorts): Promise<CaptureResult> {
+  const read = await readTogether([document], ports);
+  const capture = new Capture(read, ports);
+  const { declarations, events, declaredHere } = capture;
+  await capture.refuseTakenIds(read[0]!.readable, declaredHere);
+  // The ledger takes these for repeated events, and would keep the others.
+  for await (const { part, refusal } of capture.repeated(capture.unfinished(events)))
+    if (refusal !== null) capture.finish(part, { ...refusal, transaction: null });
+  if (capture.results.size > 0) return rolledBack(capture);
+
+  const ordered = [...declarations, ...events];
+  const { operations: describing, described } = await planDescribing(document, ports);
+  const operations = [...ordered.map(({ split }) => captureOperation(split, ports)), ...describing];
+  if (operations.length === 0) return capture.resultFor(0, described);
+  const { id, receipt } = await submitTogether(operations, ports);
   if (!receipt.succeeded) {
     const { code, concerns, operation } = receipt;
     const culprit = ordered[operation ?? -1];
     if (culprit === undefined)
       throw new DocumentRefused({ code, message: `${code} (${concerns})`, hint: supplyHint(code) });
-    results.set(culprit.index, resultOf(culprit, signed.id, ok(receipt), declaredHere));
-    return resultWith();
+    capture.finish(culprit, resultOf(culprit, id, ok(receipt), declaredHere));
+    return rolledBack(capture);
   }
   const emitted = byCapture(receipt.events);
   for (const [i, part] of ordered.entries()) {
-    const result = resultOf(part, signed.id, ok({ ...receipt, events: emitted[i]! }), declaredHere);
+    const result = resultOf(part, id, ok({ ...receipt, events: emitted[i]! }), declaredHere);
     // An event whose error was declared in advance is recorded as void, and the others stand.
-    results.set(
-      part.index,
-      result.outcome === 'refused' ? { ...result, outcome: 'recorded', height: receipt.height } : result,
-    );
+    const isVoid = result.outcome === 'refused';
+    capture.finish(part, isVoid ? { ...result, outcome: 'recorded', height: receipt.height } : result);
   }
-  const recorded = [events.filter(({ index }) => results.get(index)!.outcome === 'recorded').map(({ event }) => event)];
+  const rpc = ports.nodes[0]!;
+  const recorded = [events.filter(part => capture.outcomeOf(part) === 'recorded').map(({ event }) => event)];
   const warnings = await Promise.all([commissioningWarnings(rpc, recorded), shipmentWarnings(rpc, recorded)]);
-  return resultWith({ ...ofMasterData, notices: [...ofMasterData.notices, ...warnings.flat(2)] });
+  return capture.resultFor(0, { ...described, notices: [...described.notices, ...warnings.flat(2)] });
 }
