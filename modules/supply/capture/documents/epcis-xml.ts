@@ -30,7 +30,7 @@ interface ConvertedDocument {
 
 const EPCIS = /^urn:epcglobal:epcis(?:-query|-masterdata)?:xsd:[12]$/;
 /** The only groups whose fields are attributes in XML. */
-const SENSOR_GROUPS: ReadonlySet<string> = new Set(['sensorMetadata', 'sensorReport']);
+export const SENSOR_GROUPS: ReadonlySet<string> = new Set(['sensorMetadata', 'sensorReport']);
 /** The text of an element that also has attributes (RDF Schema 1.1, 5.4.3). */
 const VALUE = { namespace: 'http://www.w3.org/1999/02/22-rdf-syntax-ns#', prefix: 'rdf', name: 'value' };
 
@@ -53,11 +53,13 @@ const ENVELOPE: ReadonlySet<string> = new Set(
 
 const text = (name: string): Field => ({ name, shape: { type: 'scalar', of: /./ } });
 /** The fields of events that the ledger's table lacks, because the event hash leaves them out. */
-const UNHASHED: readonly Field[] = [
+export const UNHASHED: readonly Field[] = [
   text('eventID'),
   text('recordTime'),
   { name: 'errorDeclaration', shape: { type: 'group', of: ERROR_DECLARATION } },
 ];
+
+const jsonObject = (fields: Readonly<Record<string, Json>>): Map<string, Json> => new Map(Object.entries(fields));
 
 const isStandard = (element: XmlElement): boolean => EPCIS.test(element.namespace);
 
@@ -129,7 +131,7 @@ function scalarOf(type: Scalar, element: XmlElement): Json {
     : wordOf(type, element);
 }
 
-/** What values begin with that XML has taken for no prefix. In `@context`, it would become one for all events. */
+/** The URI schemes of values, such as `urn`. None may become a prefix in `@context`, which would expand those values. */
 function schemesIn(element: XmlElement, found = new Set<string>()): ReadonlySet<string> {
   const scheme =
     isStandard(element) && element.uri === element.text ? /^([\w.-]+):/.exec(element.text)?.[1] : undefined;
@@ -183,87 +185,132 @@ function createNames(schemes: ReadonlySet<string>) {
   return { terms: context as JsonObject, withOwnContext, nameOf, nestedName };
 }
 
+type Names = ReturnType<typeof createNames>;
+
+/** The value of a field of another namespace: a list if there are several of the same name. */
+function extensionOf(names: Names, same: readonly XmlElement[]): Json {
+  const values = same.map((element): Json => {
+    if (element.members.length === 0) return element.text;
+    const text = element.text === '' ? [] : [{ ...element, ...VALUE, isQualified: true, members: [] }];
+    const members = Map.groupBy([...text, ...element.members], names.nestedName);
+    return new Map([...members].map(([name, all]) => [name, extensionOf(names, all)]));
+  });
+  return values.length === 1 ? values[0]! : values;
+}
+
+function fieldOf(names: Names, { name, shape }: Field, same: readonly XmlElement[]): Json {
+  if (shape.type === 'repeated') {
+    const elements = name === 'correctiveEventIDs' ? same.flatMap(list => items(list, 'correctiveEventID')) : same;
+    return elements.map(element => scalarOf(shape.of, element));
+  }
+  if (shape.type === 'groups' && !shape.headed) return same.map(element => groupOf(names, element, shape.of));
+  const [element, second] = same as [XmlElement, XmlElement?];
+  if (second !== undefined) fail(second, 'is given twice');
+  switch (shape.type) {
+    case 'scalar':
+      return scalarOf(shape.of, element);
+    case 'list':
+      return items(element, shape.item).map(item => scalarOf(shape.of, item));
+    case 'group':
+      return groupOf(names, element, shape.of);
+    case 'groups':
+      // Business transactions, sources and destinations are named like the field that has their value.
+      return items(element, shape.item || shape.of.fields[1]!.name).map(item => groupOf(names, item, shape.of));
+    case 'extensions':
+      return groupOf(names, element, { fields: [], extensible: true });
+  }
+}
+
+function groupOf(
+  names: Names,
+  element: XmlElement,
+  { fields, extensible }: Pick<Group, 'fields' | 'extensible'>,
+): JsonObject {
+  const json = new Map<string, Json>();
+  // Business transactions, sources and destinations have their value as text, and their type as an attribute.
+  const hasValue = fields.some(({ name }) => name === element.name);
+  const members: readonly Member[] = hasValue ? [...element.members, { ...element, members: [] }] : membersOf(element);
+  // Other programs would ignore a field that is written as an attribute, and so read another event.
+  const misplaced = members.find(member => member.isAttribute && isStandard(member));
+  if (misplaced !== undefined && !hasValue && !SENSOR_GROUPS.has(element.name))
+    fail(misplaced, `cannot be an attribute of ${element.name}`);
+  for (const [name, same] of Map.groupBy(members, member =>
+    isStandard(member) ? member.name : names.nameOf(member),
+  )) {
+    const field = fields.find(field => field.name === name);
+    const isLater = field === undefined && isStandard(same[0]!) && same[0]!.isOpen === true;
+    if (field === undefined && (!extensible || (isStandard(same[0]!) && !isLater)))
+      fail(same[0]!, `is no field of ${element.name}`);
+    const value = field === undefined ? extensionOf(names, same) : fieldOf(names, field, same);
+    // Exporters write empty elements for what they do not know. Without its declaration, an error would be recorded.
+    const isEmpty = value === '' || (isJsonObject(value) && value.size === 0);
+    if (field === undefined || !isEmpty || name === 'errorDeclaration')
+      json.set(isLater ? `epcis:${name}` : name, value);
+  }
+  return json;
+}
+
+function eventOf(names: Names, element: XmlElement): JsonObject {
+  const { name } = element;
+  if (isStandard(element) && name === 'QuantityEvent') return eventOf(names, asObjectEvent(element));
+  if (!isStandard(element) || !isEventType(name)) return fail(element, 'is no event of EPCIS 2.0');
+  const { fields, extensible } = EVENT_GROUPS[name];
+  const group = { fields: [...UNHASHED, ...fields], extensible };
+  return names.withOwnContext(() => new Map<string, Json>([['type', name], ...groupOf(names, element, group)]));
+}
+
+/** Separates the XML attribute `name` from the rest of an element. */
+function split(element: XmlElement, name: string): readonly [value: string, rest: XmlElement] {
+  const found = element.members.find(member => member.isAttribute && member.name === name);
+  return [found?.uri ?? '', { ...element, members: element.members.filter(member => member !== found) }];
+}
+
+function vocabularyElementOf(names: Names, element: XmlElement): JsonObject {
+  const [id, rest] = split(element, 'id');
+  const attributes: Json[] = [];
+  const children: Json[] = [];
+  for (const member of membersOf(rest)) {
+    if (isStandard(member) && member.name === 'children') {
+      for (const { uri } of items(member, 'id')) children.push(uri);
+      continue;
+    }
+    const isAttribute = isStandard(member) && member.name === 'attribute';
+    const [name, value] = isAttribute ? split(member, 'id') : [names.nestedName(member), member];
+    // In JSON-LD, the namespace of the CBV's attributes ends with a colon.
+    const uri = name.replace(/^(urn:epcglobal:cbv:mda)(?=\w)/, '$1:');
+    attributes.push(jsonObject({ id: uri, attribute: extensionOf(names, [value]) }));
+  }
+  return jsonObject({ id, attributes, children });
+}
+
+/** Adds the names of what it leaves out to `skipped`. */
+function vocabularyOf(names: Names, vocabulary: XmlElement, skipped: string[]): JsonObject {
+  const [type, rest] = split(vocabulary, 'type');
+  const isList = (member: XmlElement) => isStandard(member) && member.name === 'VocabularyElementList';
+  const members = membersOf(rest);
+  for (const member of members) if (!isList(member)) skipped.push(member.name);
+  const elements = members.filter(isList).flatMap(list => items(list, 'VocabularyElement'));
+  return jsonObject({ type, vocabularyElementList: elements.map(element => vocabularyElementOf(names, element)) });
+}
+
 /**
  * Converts a document or a bare event. Throws BAD_XML, or NOT_EPCIS if EPCIS 2.0 JSON-LD cannot say the same. With
  * `keepsGoing`, such an event becomes an object with {@link UNCONVERTED} instead, which a capture refuses by itself.
  */
 export function convertXml(bytes: Bytes, charset?: string, keepsGoing = false): ConvertedDocument {
   const root = parseXml(bytes, charset);
-  const { terms, withOwnContext, nameOf, nestedName } = createNames(schemesIn(root));
-
-  /** The value of a field of another namespace: a list if there are several of the same name. */
-  function extensionOf(same: readonly XmlElement[]): Json {
-    const values = same.map((element): Json => {
-      if (element.members.length === 0) return element.text;
-      const text = element.text === '' ? [] : [{ ...element, ...VALUE, isQualified: true, members: [] }];
-      const members = Map.groupBy([...text, ...element.members], nestedName);
-      return new Map([...members].map(([name, all]) => [name, extensionOf(all)]));
-    });
-    return values.length === 1 ? values[0]! : values;
-  }
-
-  function fieldOf({ name, shape }: Field, same: readonly XmlElement[]): Json {
-    if (shape.type === 'repeated') {
-      const elements = name === 'correctiveEventIDs' ? same.flatMap(list => items(list, 'correctiveEventID')) : same;
-      return elements.map(element => scalarOf(shape.of, element));
-    }
-    if (shape.type === 'groups' && !shape.headed) return same.map(element => groupOf(element, shape.of));
-    const [element, second] = same as [XmlElement, XmlElement?];
-    if (second !== undefined) fail(second, 'is given twice');
-    switch (shape.type) {
-      case 'scalar':
-        return scalarOf(shape.of, element);
-      case 'list':
-        return items(element, shape.item).map(item => scalarOf(shape.of, item));
-      case 'group':
-        return groupOf(element, shape.of);
-      case 'groups':
-        // Business transactions, sources and destinations are named like the field that has their value.
-        return items(element, shape.item || shape.of.fields[1]!.name).map(item => groupOf(item, shape.of));
-      case 'extensions':
-        return groupOf(element, { fields: [], extensible: true });
-    }
-  }
-
-  function groupOf(element: XmlElement, { fields, extensible }: Pick<Group, 'fields' | 'extensible'>): JsonObject {
-    const json = new Map<string, Json>();
-    // Business transactions, sources and destinations have their value as text, and their type as an attribute.
-    const hasValue = fields.some(({ name }) => name === element.name);
-    const members: readonly Member[] = hasValue
-      ? [...element.members, { ...element, members: [] }]
-      : membersOf(element);
-    // Other programs do not look for fields there, and would see another event.
-    const misplaced = members.find(member => member.isAttribute && isStandard(member));
-    if (misplaced !== undefined && !hasValue && !SENSOR_GROUPS.has(element.name))
-      fail(misplaced, `cannot be an attribute of ${element.name}`);
-    for (const [name, same] of Map.groupBy(members, member => (isStandard(member) ? member.name : nameOf(member)))) {
-      const field = fields.find(field => field.name === name);
-      const isLater = field === undefined && isStandard(same[0]!) && same[0]!.isOpen === true;
-      if (field === undefined && (!extensible || (isStandard(same[0]!) && !isLater)))
-        fail(same[0]!, `is no field of ${element.name}`);
-      const value = field === undefined ? extensionOf(same) : fieldOf(field, same);
-      // Exporters write empty elements for what they do not know. Without its declaration, an error would be recorded.
-      const isEmpty = value === '' || (isJsonObject(value) && value.size === 0);
-      if (field === undefined || !isEmpty || name === 'errorDeclaration')
-        json.set(isLater ? `epcis:${name}` : name, value);
-    }
-    return json;
-  }
-
-  function eventOf(element: XmlElement): JsonObject {
-    const { name } = element;
-    if (isStandard(element) && name === 'QuantityEvent') return eventOf(asObjectEvent(element));
-    if (!isStandard(element) || !isEventType(name)) return fail(element, 'is no event of EPCIS 2.0');
-    const { fields, extensible } = EVENT_GROUPS[name];
-    return withOwnContext(
-      () =>
-        new Map<string, Json>([['type', name], ...groupOf(element, { fields: [...UNHASHED, ...fields], extensible })]),
-    );
-  }
+  const names = createNames(schemesIn(root));
+  if (!isEvent(root) && (!isStandard(root) || !ROOTS.has(root.name)))
+    fail(root, 'is no EPCIS document', 'give a document of events, query results or master data, or one event');
+  const events: JsonObject[] = [];
+  const ofDocument = jsonObject({ type: 'EPCISDocument', schemaVersion: '2.0' });
+  const skipped: string[] = [];
+  const vocabularies: JsonObject[] = [];
+  let hasEvents = false;
 
   function eventOrFault(element: XmlElement): JsonObject {
     try {
-      return eventOf(element);
+      return eventOf(names, element);
     } catch (error) {
       // Without its declaration, an error would count beside its correction.
       if (!keepsGoing || !(error instanceof FaultError) || hasDeclaration(element)) throw error;
@@ -271,66 +318,10 @@ export function convertXml(bytes: Bytes, charset?: string, keepsGoing = false): 
     }
   }
 
-  /** Separates the XML attribute `name` from the rest of an element. */
-  function split(element: XmlElement, name: string): readonly [value: string, rest: XmlElement] {
-    const found = element.members.find(member => member.isAttribute && member.name === name);
-    return [found?.uri ?? '', { ...element, members: element.members.filter(member => member !== found) }];
-  }
-
-  function vocabularyElementOf(element: XmlElement): JsonObject {
-    const [id, rest] = split(element, 'id');
-    const attributes: Json[] = [];
-    const children: Json[] = [];
-    for (const member of membersOf(rest)) {
-      if (isStandard(member) && member.name === 'children') {
-        for (const { uri } of items(member, 'id')) children.push(uri);
-        continue;
-      }
-      const isAttribute = isStandard(member) && member.name === 'attribute';
-      const [name, value] = isAttribute ? split(member, 'id') : [nestedName(member), member];
-      // In JSON-LD, the namespace of the CBV's attributes ends with a colon.
-      const uri = name.replace(/^(urn:epcglobal:cbv:mda)(?=\w)/, '$1:');
-      attributes.push(
-        new Map([
-          ['id', uri],
-          ['attribute', extensionOf([value])],
-        ]),
-      );
-    }
-    return new Map<string, Json>([
-      ['id', id],
-      ['attributes', attributes],
-      ['children', children],
-    ]);
-  }
-
-  function vocabularyOf(vocabulary: XmlElement): JsonObject {
-    const [type, rest] = split(vocabulary, 'type');
-    const isList = (member: XmlElement) => isStandard(member) && member.name === 'VocabularyElementList';
-    const members = membersOf(rest);
-    for (const member of members) if (!isList(member)) skipped.push(member.name);
-    const elements = members.filter(isList).flatMap(list => items(list, 'VocabularyElement'));
-    return new Map<string, Json>([
-      ['type', type],
-      ['vocabularyElementList', elements.map(vocabularyElementOf)],
-    ]);
-  }
-
-  if (!isEvent(root) && (!isStandard(root) || !ROOTS.has(root.name)))
-    fail(root, 'is no EPCIS document', 'give a document of events, query results or master data, or one event');
-  const events: JsonObject[] = [];
-  const ofDocument = new Map<string, Json>([
-    ['type', 'EPCISDocument'],
-    ['schemaVersion', '2.0'],
-  ]);
-  const skipped: string[] = [];
-  const vocabularies: JsonObject[] = [];
-  let hasEvents = false;
-
   function readEnvelope(element: XmlElement, isHeader = false): void {
     for (const member of element.members) {
       const { name, prefix, text } = member;
-      if (name === 'ignoreFields') ofDocument.set(nameOf(member), member.members.map(nameOf));
+      if (name === 'ignoreFields') ofDocument.set(names.nameOf(member), member.members.map(names.nameOf));
       else if (!isStandard(member)) skipped.push(`${prefix}:${name}`);
       else if (name === 'creationDate') ofDocument.set(name, text);
       else if (name === 'EventList') {
@@ -339,18 +330,18 @@ export function convertXml(bytes: Bytes, charset?: string, keepsGoing = false): 
         hasEvents = true;
         for (const event of membersOf(member)) events.push(eventOrFault(event));
       } else if (name === 'VocabularyList')
-        for (const each of items(member, 'Vocabulary')) vocabularies.push(vocabularyOf(each));
+        for (const each of items(member, 'Vocabulary')) vocabularies.push(vocabularyOf(names, each, skipped));
       else if (ENVELOPE.has(name)) readEnvelope(member, isHeader || name === 'EPCISHeader');
       else skipped.push(name);
     }
   }
 
-  if (isEvent(root)) events.push(eventOf(root));
+  if (isEvent(root)) events.push(eventOf(names, root));
   else readEnvelope(root);
   if (vocabularies.length > 0)
-    ofDocument.set('epcisHeader', new Map([['epcisMasterData', new Map([['vocabularyList', vocabularies]])]]));
+    ofDocument.set('epcisHeader', jsonObject({ epcisMasterData: jsonObject({ vocabularyList: vocabularies }) }));
   const document = new Map<string, Json>([
-    ['@context', terms.size === 0 ? [EPCIS_CONTEXT] : [EPCIS_CONTEXT, terms]],
+    ['@context', names.terms.size === 0 ? [EPCIS_CONTEXT] : [EPCIS_CONTEXT, names.terms]],
     ...ofDocument,
     ['epcisBody', new Map([['eventList', events]])],
   ]);

@@ -10,8 +10,6 @@ import { convertXml } from './epcis-xml.ts';
 import { inlineContexts, type LocalContexts } from './local-contexts.ts';
 
 export interface ReadOptions {
-  /** Of XML, as an HTTP header names it. */
-  readonly charset?: string | undefined;
   readonly contexts?: LocalContexts | undefined;
 }
 
@@ -29,12 +27,12 @@ export const isDocument = (bytes: Bytes): boolean => '<{['.includes(firstCharact
  */
 export function toJsonLd(
   bytes: Bytes,
-  { charset, contexts }: ReadOptions = {},
+  { contexts }: ReadOptions = {},
 ): { readonly document: Bytes; readonly notices: readonly string[] } {
   if (firstCharacter(bytes) === '<') {
     if (bytes.length > DOCUMENT_BYTES_MAX)
       throw new FaultError({ code: 'BAD_XML', message: 'the document has more than 64 MiB', hint: 'divide it' });
-    const { document, notices } = convertXml(bytes, charset, true);
+    const { document, notices } = convertXml(bytes, undefined, true);
     return { document: utf8(writeJson(document)), notices };
   }
   const text = bytes.length > DOCUMENT_BYTES_MAX ? bytes : normaliseUtf8(bytes);

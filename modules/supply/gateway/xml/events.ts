@@ -1,8 +1,9 @@
 /** Writes events in the XML of EPCIS 2.0, so that reading them again gives the same hashes. */
 import { isJsonArray, isJsonNumber, isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
+import { SENSOR_GROUPS, UNHASHED } from '../../capture/documents/epcis-xml.ts';
 import { QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
-import { ERROR_DECLARATION, EVENT_GROUPS, type EventType, type Field, type Scalar } from '../../rules/epcis/fields.ts';
-import { expandCompact, extensionKey, readContext } from '../../rules/epcis/json-ld-context.ts';
+import { EVENT_GROUPS, type EventType, type Field, type Scalar } from '../../rules/epcis/fields.ts';
+import { expandCompact, extensionKey, MASTER_DATA_OF_XML, readContext } from '../../rules/epcis/json-ld-context.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import { wordUri } from '../../rules/epcis/vocabulary.ts';
 import { notAcceptable } from '../http/answer.ts';
@@ -12,8 +13,6 @@ import { standalone } from '../queries/results.ts';
 import { type Attributes, DECLARATION, EPCIS_NAMESPACE, element, escaped, NOT_XML, textElements } from './markup.ts';
 
 const QUERY_NAMESPACE = 'urn:epcglobal:epcis-query:xsd:2';
-/** In XML, the namespace of master data has no colon at its end. */
-const MASTER_DATA = 'urn:epcglobal:cbv:mda';
 /** The text of an element that also has attributes. */
 const VALUE = '{http://www.w3.org/1999/02/22-rdf-syntax-ns#}value';
 const NAME = /^[\p{L}_][\p{L}\p{Nd}._-]*$/u;
@@ -35,13 +34,6 @@ const DEMANDED: Readonly<Partial<Record<EventType, string>>> = {
   TransactionEvent: 'epcList',
 };
 
-const textField = (name: string): Field => ({ name, shape: { type: 'scalar', of: /./ } });
-const UNHASHED: readonly Field[] = [
-  textField('recordTime'),
-  textField('eventID'),
-  { name: 'errorDeclaration', shape: { type: 'group', of: ERROR_DECLARATION } },
-];
-
 function fieldsOf(type: EventType): readonly Field[] {
   const order =
     `eventTime recordTime eventTimeZoneOffset eventID errorDeclaration certificationInfo ${SEQUENCES[type]} ${REST}`.split(
@@ -52,9 +44,11 @@ function fieldsOf(type: EventType): readonly Field[] {
 
 const listOf = (value: Json): readonly Json[] =>
   isJsonArray(value) ? value.flatMap(listOf) : value === null ? [] : [value];
+const eachXml = (value: Json, xmlOf: (one: Json) => string): string => listOf(value).map(xmlOf).join('');
+const without = (json: JsonObject, name: string) => new Map([...json].filter(([other]) => other !== name));
 
-/** Throws 406 if XML cannot say the same. */
-function eventXml(event: JsonObject, format: CbvFormat, rootPrefix = ''): string {
+/** Gives the names and values of one event their text in XML, and collects the prefixes. Throws 406 if there is none. */
+function createTexts(event: JsonObject, format: CbvFormat, rootPrefix: string) {
   const terms = readContext(event.get('@context'));
   const prefixes = new Map<string, string>(rootPrefix === '' ? [] : [[EPCIS_NAMESPACE, rootPrefix]]);
   const fail = (what: string): never => {
@@ -71,7 +65,8 @@ function eventXml(event: JsonObject, format: CbvFormat, rootPrefix = ''): string
     const [, iri, local = name] = /^\{(.+)\}(.*)$/s.exec(keyOf(name) ?? '') ?? [];
     if (!NAME.test(local)) fail(`the name ${name}`);
     if (iri === undefined) return local;
-    const namespace = iri === `${MASTER_DATA}:` ? MASTER_DATA : iri;
+    // In XML, the namespace of master data has no colon at its end.
+    const namespace = iri === `${MASTER_DATA_OF_XML}:` ? MASTER_DATA_OF_XML : iri;
     if (!prefixes.has(namespace)) {
       const own = terms
         .entries()
@@ -102,68 +97,67 @@ function eventXml(event: JsonObject, format: CbvFormat, rootPrefix = ''): string
       return [shape?.type === 'scalar' ? [name, textOf(value, shape.of)] : [nameOf(name), textOf(value)]] as Attributes;
     });
 
-  function extensionXml(name: string, values: Json): string {
-    return listOf(values)
-      .map(value => {
-        if (!isJsonObject(value)) return element(nameOf(name), escaped(textOf(value)));
-        const text = [...value].find(([inner]) => keyOf(inner) === VALUE);
-        if (text === undefined) return element(nameOf(name), groupXml(value, []));
-        const others = new Map([...value].filter(([inner]) => inner !== text[0]));
-        return element(nameOf(name), escaped(textOf(text[1])), attributesOf(others, []));
-      })
-      .join('');
-  }
+  return { prefixes, keyOf, nameOf, textOf, attributesOf };
+}
 
-  function memberXml(name: string, json: JsonObject, fields: readonly Field[]): string {
-    if (name === 'sensorMetadata' || name === 'sensorReport') return element(name, '', attributesOf(json, fields));
-    if (name !== '') return element(name, groupXml(json, fields));
-    // Business transactions, sources and destinations have their value as text, and their type as an attribute.
-    const valueName = fields[1]!.name;
-    const type = new Map([...json].filter(([inner]) => inner !== valueName));
-    return element(valueName, escaped(textOf(json.get(valueName)!, 'uri')), attributesOf(type, fields));
-  }
+type Texts = ReturnType<typeof createTexts>;
 
-  function fieldXml({ name, shape }: Field, value: Json): string {
-    const each = (item: string, type: Scalar): string =>
-      listOf(value)
-        .map(one => element(item, escaped(textOf(one, type))))
-        .join('');
-    switch (shape.type) {
-      case 'scalar':
-      case 'repeated':
-        return name === 'correctiveEventIDs'
-          ? element(name, each('correctiveEventID', shape.of))
-          : each(name, shape.of);
-      case 'list':
-        return element(name, each(shape.item, shape.of));
-      case 'group':
-        return memberXml(name, value as JsonObject, shape.of.fields);
-      case 'groups': {
-        const members = listOf(value)
-          .map(one => memberXml(shape.item, one as JsonObject, shape.of.fields))
-          .join('');
-        return shape.headed && members !== '' ? element(name, members) : members;
-      }
-      case 'extensions':
-        return element(name, groupXml(value as JsonObject, []));
+function extensionXml(texts: Texts, name: string, value: Json): string {
+  const { keyOf, nameOf, textOf, attributesOf } = texts;
+  if (!isJsonObject(value)) return element(nameOf(name), escaped(textOf(value)));
+  const text = [...value].find(([inner]) => keyOf(inner) === VALUE);
+  if (text === undefined) return element(nameOf(name), groupXml(texts, value, []));
+  return element(nameOf(name), escaped(textOf(text[1])), attributesOf(without(value, text[0]), []));
+}
+
+function memberXml(texts: Texts, name: string, json: JsonObject, fields: readonly Field[]): string {
+  const { textOf, attributesOf } = texts;
+  if (SENSOR_GROUPS.has(name)) return element(name, '', attributesOf(json, fields));
+  if (name !== '') return element(name, groupXml(texts, json, fields));
+  // Business transactions, sources and destinations have their value as text, and their type as an attribute.
+  const valueName = fields[1]!.name;
+  const text = escaped(textOf(json.get(valueName)!, 'uri'));
+  return element(valueName, text, attributesOf(without(json, valueName), fields));
+}
+
+function fieldXml(texts: Texts, { name, shape }: Field, value: Json): string {
+  const scalars = (item: string, type: Scalar): string =>
+    eachXml(value, one => element(item, escaped(texts.textOf(one, type))));
+  switch (shape.type) {
+    case 'scalar':
+    case 'repeated':
+      if (name === 'correctiveEventIDs') return element(name, scalars('correctiveEventID', shape.of));
+      return scalars(name, shape.of);
+    case 'list':
+      return element(name, scalars(shape.item, shape.of));
+    case 'group':
+      return memberXml(texts, name, value as JsonObject, shape.of.fields);
+    case 'groups': {
+      const members = eachXml(value, one => memberXml(texts, shape.item, one as JsonObject, shape.of.fields));
+      return shape.headed && members !== '' ? element(name, members) : members;
     }
+    case 'extensions':
+      return element(name, groupXml(texts, value as JsonObject, []));
   }
+}
 
-  function groupXml(json: JsonObject, fields: readonly Field[]): string {
-    const standard = fields.flatMap(field =>
-      (json.get(field.name) ?? null) === null ? [] : fieldXml(field, json.get(field.name)!),
-    );
-    const others = [...json].filter(([name]) => name !== '@context' && !fields.some(field => field.name === name));
-    return [...standard, ...others.map(([name, value]) => extensionXml(name, value))].join('');
-  }
+function groupXml(texts: Texts, json: JsonObject, fields: readonly Field[]): string {
+  const given = fields.filter(({ name }) => (json.get(name) ?? null) !== null);
+  const standard = given.map(field => fieldXml(texts, field, json.get(field.name)!));
+  const others = [...json].filter(([name]) => name !== '@context' && !fields.some(field => field.name === name));
+  const extensions = others.map(([name, values]) => eachXml(values, value => extensionXml(texts, name, value)));
+  return [...standard, ...extensions].join('');
+}
 
+/** Throws 406 if XML cannot say the same. */
+function eventXml(event: JsonObject, format: CbvFormat, rootPrefix = ''): string {
+  const texts = createTexts(event, format, rootPrefix);
   const type = event.get('type') as EventType;
-  const json = new Map(event);
-  json.delete('type');
+  const json = without(event, 'type');
   const demanded = DEMANDED[type];
   if (demanded !== undefined && !json.has(demanded)) json.set(demanded, []);
-  const content = groupXml(json, fieldsOf(type));
-  const namespaces = [...prefixes].map(([namespace, prefix]) => [`xmlns:${prefix}`, namespace] as const);
+  const content = groupXml(texts, json, fieldsOf(type));
+  const namespaces = [...texts.prefixes].map(([namespace, prefix]) => [`xmlns:${prefix}`, namespace] as const);
   return element(rootPrefix === '' ? type : `${rootPrefix}:${type}`, content, namespaces);
 }
 
