@@ -59,10 +59,10 @@ export function parseCheckpoint(text: string, follower: Follower, selection: Sel
   checkSameNetwork(`the cursor in ${place.name}`, genesisId, follower.genesisId, place.anew);
   if (!isDeepStrictEqual(filter, selection.filter.conditions))
     throw refusal('OTHER_FILTER', `is of an export with ${filterText(filter)}`, 'give the same filter');
-  // A job that repeats it would skip events once the cursor is lost.
+  // A script that always gives `--from next` would skip events after the cursor is lost.
   if (selection.from === 'next')
     throw refusal('EXPORT_EXISTS', 'exists, and --from next only creates one', 'leave out --from to continue it');
-  // A service restarts with the same options, but whoever changes this one expects an effect.
+  // The same `--from` is accepted, as a service restarts with its options. Another one would silently have no effect.
   if (selection.from !== undefined && selection.from !== from)
     throw refusal('OTHER_START', `is of an export that began with --from ${from}`, 'leave out --from to continue it');
   return parsed.output;

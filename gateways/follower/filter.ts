@@ -52,7 +52,7 @@ export async function fetchEventFilter(
   if (ofRunning.ok) return ofRunning;
   for (const name of named) {
     const module = unwrap(await findModule(call, name));
-    // The filter is refused for it, so a request cannot make a call for each of any number of names.
+    // One unknown name refuses the filter. Stopping here keeps a long list of them from causing a call for each.
     if (module === null) break;
     installed.set(name, unwrap(await fetchKinds(call, module, 'event')));
   }

@@ -5,6 +5,7 @@ import { pinExport } from '../../cli/gateway/network.ts';
 import { keepTrying } from '../../cli/ledger/keep-trying.ts';
 import { printable } from '../../cli/output/layout.ts';
 import { abortOnTerminationSignal } from '../../cli/termination-signals.ts';
+import type { AskNode } from '../../client/module-tables.ts';
 import type { Selection } from './checkpoint.ts';
 import { fetchEventFilter } from './filter.ts';
 import { type Cursor, Follower } from './follower.ts';
@@ -36,16 +37,13 @@ export async function runEventExport(
   const { rpc, output } = await pinExport(context, options, anew);
   const onProgress = progressReporter(output, to, follow);
   const { onRetry } = keepTrying(output);
-  let progress = { from: '', isNew: false, height: 0, finalHeight: 0, events: 0 };
+  const progress = { from: '', isNew: false, height: 0, finalHeight: 0, events: 0 };
 
   await abortOnTerminationSignal(async signal => {
     const asking = follow ? { signal, onRetry, retryTimeoutMs: Number.POSITIVE_INFINITY } : { signal };
     const conditions = { modules: options.module, kinds: options.kind, accounts: options.account };
-    const filter = await fetchEventFilter(
-      (method, params) => rpc.call(method, params, asking),
-      conditions,
-      context.modules.rules,
-    );
+    const ask: AskNode = (method, params) => rpc.call(method, params, asking);
+    const filter = await fetchEventFilter(ask, conditions, context.modules.rules);
     if (!filter.ok) throw usageError(filter.error.message, filter.error.hint);
     const selection = { filter: filter.value, from };
     const follower = await Follower.open({ rpc, follow, signal, onRetry, anew });
@@ -53,15 +51,13 @@ export async function runEventExport(
       if (progress.from !== '') return;
       const what = isNew ? 'Beginning a new export' : 'Continuing the export';
       output.note(`${what} at block ${height}${index > 0 ? `, event ${index}` : ''}.`);
-      progress = { ...progress, from: `${height}:${index}`, isNew };
+      progress.from = `${height}:${index}`;
+      progress.isNew = isNew;
     }
     function report({ height }: Cursor, events: number, failure?: object): Promise<void> {
-      progress = {
-        ...progress,
-        height: height - 1,
-        finalHeight: follower.finalHeight,
-        events: progress.events + events,
-      };
+      progress.height = height - 1;
+      progress.finalHeight = follower.finalHeight;
+      progress.events += events;
       return onProgress({ ...progress, ...(failure && { failure }) });
     }
     await work({ follower, selection, begin, report });

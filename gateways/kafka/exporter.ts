@@ -5,11 +5,10 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { copyInBatches, type PartBatch, reconnecting } from '../follower/batches.ts';
+import { copyInBatches, type Pace, type PartBatch, reconnecting } from '../follower/batches.ts';
 import { type Checkpoint, firstCheckpoint, parseCheckpoint } from '../follower/checkpoint.ts';
 import { CLOUD_EVENT_TYPE, type CloudEvent, cursorAfterEvent, eventsIn } from '../follower/events.ts';
 import { type Cursor, cursorAfter, type FinalBlock } from '../follower/follower.ts';
-import type { Pace } from '../follower/pace.ts';
 import type { EventExport } from '../follower/run.ts';
 import { type Cluster, type KafkaRecord, type Topic, UNAVAILABLE } from './port.ts';
 
@@ -126,7 +125,7 @@ export function exportToKafka(eventExport: EventExport, name: string, connect: (
       await confirm(batch.next);
     }
 
-    // This tells the replaced run to end. And a topic never has events, even aborted ones, before it has a cursor.
+    // Write the cursor first: its run id ends a replaced run, and no events, even aborted ones, may come before it.
     if (stored?.runId !== runId) await write(new Batch(checkpoint.next));
     hasBegun = true;
     await confirm(checkpoint.next);

@@ -2,36 +2,30 @@
 
 import type { Table, TableSource } from '../../client/module-tables.ts';
 import type { CallOptions, Rpc } from '../../client/rpc/rpc.ts';
+import { pause } from '../../client/rpc/timer.ts';
 import { type Genesis, genesisId as idOf } from '../../ledger/genesis/genesis.ts';
-import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
-import { copyInBatches, reconnecting } from '../follower/batches.ts';
-import { Follower } from '../follower/follower.ts';
-import type { Pace } from '../follower/pace.ts';
+import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { copyInBatches, type Pace, reconnecting } from '../follower/batches.ts';
+import { Follower, type FollowerOptions } from '../follower/follower.ts';
 import type { Progress } from '../follower/progress.ts';
 import { Batch } from './batch.ts';
-import { heightOf } from './cursors.ts';
+import { cursorTable, heightOf } from './cursors.ts';
 import { type Database, type Target, UNAVAILABLE } from './database.ts';
-import { declaredTables, TablesChanged } from './declared-tables.ts';
-import { migrate } from './migrate.ts';
+import { indexName, migrate } from './migrate.ts';
 
 export interface SqlProgress extends Progress {
   /** Those that this export has written. */
   readonly transactions: number;
 }
 
-export interface ExportOptions {
-  readonly rpc: Rpc;
+export interface ExportOptions extends Pick<FollowerOptions, 'rpc' | 'follow' | 'signal' | 'onRetry'> {
   readonly target: Target;
   readonly genesis: Genesis;
   readonly tables: readonly Table[];
   /** Of further tables. */
   readonly source?: TableSource;
-  /** Without it, the export ends at the block that was final when it began. */
-  readonly follow: boolean;
-  readonly signal: AbortSignal;
   /** Called once the cursors are read, and after each commit. */
   onProgress(progress: SqlProgress): void | Promise<void>;
-  onRetry(fault: Fault): void;
 }
 
 export const ANEW = 'export it into another database or --schema';
@@ -106,4 +100,55 @@ async function checkHistory(rpc: Rpc, options: CallOptions, height = 1): Promise
     height === 1 ? 'tables are filled from the first block' : `a table of a module is filled from block ${height}`;
   const hint = `${start} on: add a node to --rpc that keeps all blocks`;
   throw new FaultError(first.error.code === 'PRUNED' ? { ...first.error, hint } : first.error);
+}
+
+/** The tables that the ledger itself declares. */
+interface DeclaredTables {
+  readonly tables: readonly Table[];
+  /** Throws {@link TablesChanged} unless they still hold for the blocks up to `minHeight`. */
+  check(options: CallOptions & { readonly minHeight: number }): Promise<void>;
+}
+
+class TablesChanged extends Error {}
+
+const RETRY_MS = 1_000;
+
+/** Tables and indexes share their names in both databases. */
+const namesOf = (tables: readonly Table[]): ReadonlySet<string> =>
+  new Set(tables.flatMap(({ name, indexed = [] }) => [name, ...indexed.map(column => indexName(name, column))]));
+
+async function readTables(
+  rpc: Rpc,
+  source: TableSource,
+  fixed: readonly Table[],
+  options: CallOptions,
+): Promise<DeclaredTables> {
+  const read = async (given: CallOptions): Promise<string | null> =>
+    unwrap(await rpc.call('state_get', { key: source.stateKey }, given)).value;
+  const value = await read(options);
+  const taken = namesOf([...fixed, cursorTable]);
+  return {
+    tables: await source.tablesOf(value, (method, params) => rpc.call(method, params, options), taken),
+    async check(given) {
+      if ((await read(given)) !== value) throw new TablesChanged();
+    },
+  };
+}
+
+/** A node that lacks a bundle stops until it has it. An export that follows waits for that, as for any other outage. */
+async function declaredTables(
+  rpc: Rpc,
+  source: TableSource,
+  fixed: readonly Table[],
+  { follows, callOptions }: Follower,
+): Promise<DeclaredTables> {
+  for (let options: CallOptions = callOptions; ; options = { ...callOptions, shouldSwitchNode: true }) {
+    try {
+      return await readTables(rpc, source, fixed, options);
+    } catch (error) {
+      if (!follows || !(error instanceof FaultError) || error.code !== 'MODULE_NOT_INSTALLED') throw error;
+      callOptions.onRetry?.(error);
+      await pause(RETRY_MS, callOptions.signal);
+    }
+  }
 }

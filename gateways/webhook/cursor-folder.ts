@@ -11,14 +11,6 @@ import { replaceLargeFile } from '../../node/home/replace-file.ts';
 import { type Checkpoint, parseCheckpoint, type Selection } from '../follower/checkpoint.ts';
 import type { Follower } from '../follower/follower.ts';
 
-export interface CursorFolder {
-  /** Returns null for a new export. */
-  read(follower: Follower, selection: Selection): Checkpoint | null;
-  /** It is on the disk when this resolves. */
-  write(checkpoint: Checkpoint): Promise<void>;
-  close(): void;
-}
-
 export const ANEW = 'begin a new export with another --state';
 const CURSOR_FILE = 'cursor.json';
 
@@ -41,35 +33,45 @@ export function defaultFolder(home: string, { origin, pathname, search }: URL): 
   });
 }
 
-async function save(path: string, checkpoint: Checkpoint): Promise<void> {
-  try {
-    await replaceLargeFile(path, [Buffer.from(`${JSON.stringify(checkpoint)}\n`)]);
-  } catch (error) {
-    const { message, hint } = faultOf(error);
-    throw new FaultError({
-      code: 'CURSOR_NOT_SAVED',
-      message: `${path} cannot be written: ${message}`,
-      hint: `${hint}; the next run repeats the events since the cursor that is stored`,
-    });
-  }
-}
+export class CursorFolder implements Disposable {
+  readonly #path: string;
+  readonly #unlock: () => void;
 
-/** Throws EXPORT_RUNS. */
-export function openCursorFolder(folder: string): CursorFolder {
-  mkdirSync(folder, { recursive: true });
-  const unlock = tryLockFile(join(folder, 'lock'));
-  if (unlock === null)
-    throw new FaultError({
-      code: 'EXPORT_RUNS',
-      message: `another export uses ${folder}`,
-      hint: 'stop it first, or give this one its own folder with --state',
-    });
-  const path = join(folder, CURSOR_FILE);
-  const place = { name: path, anew: ANEW };
-  return {
-    read: (follower, selection) =>
-      existsSync(path) ? parseCheckpoint(readLossyText(path), follower, selection, place) : null,
-    write: checkpoint => save(path, checkpoint),
-    close: unlock,
-  };
+  /** Throws EXPORT_RUNS. */
+  constructor(folder: string) {
+    mkdirSync(folder, { recursive: true });
+    const unlock = tryLockFile(join(folder, 'lock'));
+    if (unlock === null)
+      throw new FaultError({
+        code: 'EXPORT_RUNS',
+        message: `another export uses ${folder}`,
+        hint: 'stop it first, or give this one its own folder with --state',
+      });
+    this.#unlock = unlock;
+    this.#path = join(folder, CURSOR_FILE);
+  }
+
+  /** Returns null for a new export. */
+  read(follower: Follower, selection: Selection): Checkpoint | null {
+    if (!existsSync(this.#path)) return null;
+    return parseCheckpoint(readLossyText(this.#path), follower, selection, { name: this.#path, anew: ANEW });
+  }
+
+  /** It is on the disk when this resolves. */
+  async write(checkpoint: Checkpoint): Promise<void> {
+    try {
+      await replaceLargeFile(this.#path, [Buffer.from(`${JSON.stringify(checkpoint)}\n`)]);
+    } catch (error) {
+      const { message, hint } = faultOf(error);
+      throw new FaultError({
+        code: 'CURSOR_NOT_SAVED',
+        message: `${this.#path} cannot be written: ${message}`,
+        hint: `${hint}; the next run repeats the events since the cursor that is stored`,
+      });
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#unlock();
+  }
 }

@@ -52,7 +52,7 @@ export async function exportToWebhook(run: EventExport, { folder, send, onRetry 
       if (mayGiveUp && error.retryAfterMs === 0 && Date.now() + retryInMs - began > RETRY_TIMEOUT_MS)
         throw new FaultError(fault);
       onRetry(fault);
-      // Only for the lag. Reading meets the same errors, once it goes on.
+      // This only updates the lag that is shown. An error can be ignored, as reading will meet it again.
       if (follower.follows) await follower.refresh({ signal, totalTimeoutMs: 1_000 }).catch(() => {});
       const { code, message } = fault;
       const since = new Date(began).toISOString();

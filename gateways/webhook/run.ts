@@ -13,7 +13,7 @@ import { readNamedFile } from '../../server/auth/files.ts';
 import { CLOUD_EVENT_TYPE, type CloudEvent } from '../follower/events.ts';
 import type { EventOptions } from '../follower/options.ts';
 import { runEventExport } from '../follower/run.ts';
-import { ANEW, defaultFolder, openCursorFolder } from './cursor-folder.ts';
+import { ANEW, CursorFolder, defaultFolder } from './cursor-folder.ts';
 import { exportToWebhook } from './exporter.ts';
 import { postWebhook } from './post.ts';
 import { parseSecrets, signedHeaders } from './signature.ts';
@@ -36,27 +36,21 @@ export async function runExport(options: RunOptions, context: Context): Promise<
 
   const state = resolve(options.state ?? defaultFolder(home, url));
 
-  const ended = new AbortController();
+  using closing = new DisposableStack();
+  const ended = closing.adopt(new AbortController(), controller => controller.abort());
   const keys = await followSecrets(options, output, ended.signal);
   const agent = new (url.protocol === 'https:' ? HttpsAgent : HttpAgent)({ keepAlive: true });
+  closing.defer(() => agent.destroy());
   const fixed = { ...address.headers, 'content-type': CLOUD_EVENT_TYPE };
   function send(event: CloudEvent, signal: AbortSignal): Promise<void> {
     const body = JSON.stringify(event);
     return postWebhook({ url, agent, body, signal, headers: { ...fixed, ...signedHeaders(keys(), event.id, body) } });
   }
 
-  const folder = openCursorFolder(state);
-  try {
-    output.note(`The cursor is kept in ${state}.`);
-    const { onRetry } = keepTrying(output);
-    await runEventExport(options, context, { to: url.origin, anew: ANEW }, run =>
-      exportToWebhook(run, { folder, send, onRetry }),
-    );
-  } finally {
-    ended.abort();
-    agent.destroy();
-    folder.close();
-  }
+  using folder = new CursorFolder(state);
+  output.note(`The cursor is kept in ${state}.`);
+  const ports = { folder, send, onRetry: keepTrying(output).onRetry };
+  await runEventExport(options, context, { to: url.origin, anew: ANEW }, run => exportToWebhook(run, ports));
 }
 
 /** Returns a function that gives the keys in force. A file may change while the export runs. */

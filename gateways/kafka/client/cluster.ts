@@ -14,9 +14,8 @@ import {
 import { withTimeout } from '../../../client/rpc/timer.ts';
 import { type Access, exposureAt } from '../access.ts';
 import type { Cluster, Commit, Topic } from '../port.ts';
-import { hasMessage, hasProtocolError, isTlsError, kafkaFault, loginFailed, unavailable } from './faults.ts';
+import { hasMessage, hasProtocolError, isTlsError, kafkaFault, loginFailed, unavailable, whenReady } from './faults.ts';
 import { lastRecord } from './last-record.ts';
-import { whenReady } from './patience.ts';
 import { commit, fence, type TextProducer } from './transactions.ts';
 
 type Client = Admin | Consumer | TextProducer;

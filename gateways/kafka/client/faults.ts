@@ -1,4 +1,5 @@
-/** Turns the errors of the library into faults. They show only messages, which never have a password. */
+/** Waits out the library's errors, or turns them into faults. Those show only messages, which never have a password. */
+import { retry } from '../../../client/rpc/timer.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { UNAVAILABLE } from '../port.ts';
 
@@ -81,4 +82,19 @@ export function kafkaFault(error: unknown, action: string): unknown {
   );
   if (refusal) return fault('KAFKA_REFUSED', refusal, 'check the settings of the brokers and of the topics');
   return unavailable(textOf(causes.find(({ code }) => code === 'PLT_KFK_USER') ?? causes.at(-1)!));
+}
+
+/** With these pauses, some four seconds. */
+const ATTEMPTS_MAX = 16;
+const BACKOFF = { firstMs: 5, msMax: 500 };
+
+/** Repeats a request while the cluster answers that it is not ready for it, which is no outage. */
+export function whenReady<T>(
+  request: () => Promise<T>,
+  isEarly: (error: unknown) => boolean,
+  signal: AbortSignal,
+): Promise<T> {
+  return retry(request, BACKOFF, signal, ({ error, attempts }) => {
+    if (attempts === ATTEMPTS_MAX || !isEarly(error)) throw error;
+  });
 }

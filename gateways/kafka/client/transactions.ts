@@ -3,8 +3,7 @@ import type { Producer } from '@platformatic/kafka';
 import { pause, withTimeout } from '../../../client/rpc/timer.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import type { KafkaRecord, Topic, Write } from '../port.ts';
-import { EPOCH_ENDED, hasProtocolError, unavailable } from './faults.ts';
-import { whenReady } from './patience.ts';
+import { EPOCH_ENDED, hasProtocolError, unavailable, whenReady } from './faults.ts';
 
 export type TextProducer = Producer<string, string, string, string>;
 type Transaction = NonNullable<TextProducer['transaction']>;

@@ -10,20 +10,19 @@ import { setImmediate } from 'node:timers/promises';
 import { sendChain } from '../../../client/transactions/batches.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
-import type { Hash } from '../../../ledger/types/ids.ts';
+import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 import { isJsonObject, parseJson } from '../../../ledger/types/json.ts';
 import type { SplitDocument, SplitEvent } from '../client/epcis-document.ts';
 import { findTakenEventIds } from '../client/event-ids.ts';
 import { unitHint } from '../client/units.ts';
 import { EVENT_BYTES_MAX } from '../rules/capture.ts';
 import { type EpcisEvent, readEvent } from '../rules/epcis/event.ts';
-import { adaptiveBatchSize } from './batch-size.ts';
 import { commissioningWarnings } from './commissioning-checks.ts';
 import { createCorrectionLookup, type DeclaredError, declaredErrorIn } from './corrections.ts';
 import { UNCONVERTED } from './documents/epcis-xml.ts';
 import { chunkCostlyEvent, chunkEvent } from './documents/event-chunks.ts';
 import { type ReadOptions, readDocument } from './documents/read-document.ts';
-import { fetchEarlierRecords } from './earlier-records.ts';
+import { type EarlierRecord, fetchEarlierRecords } from './earlier-records.ts';
 import { supplyHint } from './hints.ts';
 import { keepsMasterData, masterDataNotices, recordMasterData } from './master-data/record.ts';
 import { type CapturePorts, captureOperation, signWith } from './ports.ts';
@@ -52,6 +51,9 @@ interface Part {
 interface Readable extends Part {
   readonly event: EpcisEvent;
 }
+
+/** An event that the ledger has. `refusal` is set if it must not count as recorded before. */
+type Repeated = { readonly part: Readable; readonly earlier: EarlierRecord; readonly refusal: EventResult | null };
 
 /** A document whose events are divided and read. */
 interface ReadDocument {
@@ -114,8 +116,8 @@ export class Capture {
       if (taken.has(part.event)) this.finish(part, failed(part, 'EVENT_ID_TAKEN', taken.get(part.event)!));
   }
 
-  /** Yields those of the events that the ledger has, with the refusal of each that must not count as repeated. */
-  async *repeated(events: readonly Readable[]) {
+  /** Yields the events that the member has recorded before, or that the ledger has taken for repeated ones. */
+  async *repeated(events: readonly Readable[]): AsyncGenerator<Repeated> {
     const { nodes, wallet } = this.#ports;
     const asked = events.map(part => ({ ...part, recordedAt: this.results.get(part.index)?.height ?? null }));
     for await (const [part, earlier] of fetchEarlierRecords(nodes[0]!, wallet.address, asked)) {
@@ -375,4 +377,24 @@ async function submitInOrder(
     },
   });
   return inOrder.find(part => unrecorded.has(part)) ?? null;
+}
+
+const BATCH_SIZE_MIN = 100;
+const BATCH_SIZE_MAX = 400;
+/** A batch that takes longer makes the next one smaller. */
+const PROMPT_MS = 2_000;
+
+/**
+ * Returns a function that says how many events to send at once. Call it when the batch before is final. Each takes at
+ * least a round of consensus, so larger ones are faster between distant validators. But on a slow network their last
+ * events would expire, and their outcomes come late.
+ */
+export function adaptiveBatchSize(now: () => Millis): () => number {
+  let size = BATCH_SIZE_MIN;
+  let beganAt = Number.NEGATIVE_INFINITY;
+  return () => {
+    size = now() - beganAt < PROMPT_MS ? Math.min(2 * size, BATCH_SIZE_MAX) : Math.max(size / 2, BATCH_SIZE_MIN);
+    beganAt = now();
+    return size;
+  };
 }

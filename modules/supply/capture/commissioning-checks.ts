@@ -50,18 +50,16 @@ export async function commissioningWarnings(
   const uncommissioned = await fetchUncommissioned(rpc, documents);
   return documents.map((events, i) => {
     const odd = events.find(({ lotNumber }) => lotNumber !== null && qualifierOf('10', lotNumber) === null);
-    return [
-      ...uncommissioned[i]!.map(
-        ({ uri }) =>
-          `${uri} was not commissioned, because no member has its GS1 prefix. If it is yours, have it registered ` +
-          '(quorate members add-prefix), and capture this again',
-      ),
-      ...(odd === undefined
-        ? []
-        : [
-            `no GS1 key can have the lot number ${JSON.stringify(odd.lotNumber!.slice(0, 64))}, so its goods are in ` +
-              'no lot that can be recalled: quorate supply events --lot finds them',
-          ]),
-    ];
+    const warnings = uncommissioned[i]!.map(
+      ({ uri }) =>
+        `${uri} was not commissioned, because no member has its GS1 prefix. If it is yours, have it registered ` +
+        '(quorate members add-prefix), and capture this again',
+    );
+    if (odd !== undefined)
+      warnings.push(
+        `no GS1 key can have the lot number ${JSON.stringify(odd.lotNumber!.slice(0, 64))}, so its goods are in ` +
+          'no lot that can be recalled: quorate supply events --lot finds them',
+      );
+    return warnings;
   });
 }

@@ -58,12 +58,7 @@ export const concealedIn = (home: string): ((event: SplitEvent) => boolean) | un
 /** Conceals fields of an EPCIS document. Events that were concealed before stay as they are. */
 export function concealDocument(bytes: Bytes, fields: readonly string[], home: string) {
   const { events, notices, masterData } = unwrap(parseDocument(bytes));
-  const concealed = unwrap(
-    concealEvents(events, fields, {
-      earlier: group => readKept(fileOf(home, group)),
-      divide,
-    }),
-  );
+  const concealed = unwrap(concealEvents(events, fields, { earlier: group => readKept(fileOf(home, group)), divide }));
   const leftOut = 'master data cannot be concealed, and was left out: quorate supply describe records it openly';
   return { ...concealed, notices: masterData === undefined ? notices : [leftOut, ...notices] };
 }

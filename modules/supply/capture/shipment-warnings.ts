@@ -31,17 +31,10 @@ export async function shipmentWarnings(
   const shipments = documents.map(events => events.filter(({ bizStep }) => bizStep === shipping));
   const endsAt = performance.now() + LOOKUP_MS_MAX;
   const limited = withTimeLimit(rpc, () => endsAt - performance.now());
-  const [items, recalls] = await Promise.all([
-    lookUp(
-      limited,
-      'supply_getItem',
-      shipments.flatMap(departuresOf).map(([, epc]) => epc),
-    ),
-    lookUpRecalls(
-      limited,
-      shipments.flatMap(shipment => shippedIn(shipment).slice(0, CHECKED_MAX)),
-    ),
-  ]);
+  const departed = shipments.flatMap(departuresOf).map(([, epc]) => epc);
+  const shipped = shipments.flatMap(shipment => shippedIn(shipment).slice(0, CHECKED_MAX));
+  const lookups = [lookUp(limited, 'supply_getItem', departed), lookUpRecalls(limited, shipped)] as const;
+  const [items, recalls] = await Promise.all(lookups);
   return shipments.map(shipment => [...departureWarnings(shipment, items), ...recallWarnings(shipment, recalls)]);
 }
 
@@ -101,13 +94,10 @@ function departureWarnings(shipments: readonly EpcisEvent[], found: Answers<'sup
     .concat(unchecked);
 }
 
-const shippedIn = (shipments: readonly EpcisEvent[]): readonly string[] => [
-  ...new Set(
-    shipments.flatMap(({ epcs, quantities }) =>
-      [...epcs, ...quantities.map(quantity => quantity.class)].map(e => e.uri),
-    ),
-  ),
-];
+function shippedIn(shipments: readonly EpcisEvent[]): readonly string[] {
+  const ids = shipments.flatMap(({ epcs, quantities }) => [...epcs, ...quantities.map(quantity => quantity.class)]);
+  return [...new Set(ids.map(({ uri }) => uri))];
+}
 
 /**
  * Returns a warning for each thing that was made from something recalled, or contains it, and one if not all could be

@@ -103,15 +103,15 @@ export async function accept(
   if (jobs.overBudget !== null) throw unavailable(`OVER_BUDGET: ${jobs.overBudget.message}`, 'send it again then');
   const isXml = kindOfBody(request, ['xml', 'json']) === 'xml';
   const charset = /\bcharset="?([\w-]+)/i.exec(headerOf(request, 'content-type'))?.[1];
-  const reserved: number[] = [];
+  using reserved = new DisposableStack();
   function reserve(bytes: number): void {
     if (!jobs.reserve(bytes)) throw unavailable('too many documents wait to be captured', 'send it again later');
-    reserved.push(bytes);
+    reserved.defer(() => jobs.release(bytes));
   }
   try {
     const body = await receiveBody(request, BODY_BYTES_MAX, reserve);
     if (body === null) throw tooLong();
-    // Otherwise many senders would leave no time to record what they have sent.
+    // Parsing takes turns with other work. Otherwise many senders would leave no time to record their documents.
     const { document, converted, bytes } = await scheduler.runStep('call', () => {
       const converted = isXml ? fromXml(body, charset) : null;
       const document = converted?.document ?? fromJson(body, contexts);
@@ -125,7 +125,5 @@ export async function accept(
     if (!(error instanceof FaultError)) throw error;
     const { code, message, hint } = faultOf(error);
     throw code === LIMIT_EXCEEDED ? new Refusal(413, 'CaptureLimitExceeded', message, hint) : invalid(message, hint);
-  } finally {
-    for (const bytes of reserved) jobs.release(bytes);
   }
 }

@@ -60,14 +60,10 @@ interface Refused extends Queued {
 }
 
 /** Returns what the refusals concern that other events can cure; nothing if there is none. */
-const thingsMissing = ({ events }: CaptureResult): readonly string[] =>
-  [
-    ...new Set(
-      events.flatMap(({ outcome, code, concerns }) =>
-        outcome !== 'flagged' && CURED_BY_OTHERS.has(code) ? [concerns ?? ''] : [],
-      ),
-    ),
-  ].slice(0, THINGS_MAX);
+function thingsMissing({ events }: CaptureResult): readonly string[] {
+  const curable = events.filter(({ outcome, code }) => outcome !== 'flagged' && CURED_BY_OTHERS.has(code));
+  return [...new Set(curable.map(({ concerns }) => concerns ?? ''))].slice(0, THINGS_MAX);
+}
 
 /** Answers about something that is not recorded, and about what is no id of a thing, such as the hash of an event. */
 const STATELESS: readonly string[] = ['NOT_FOUND', 'BAD_ID'];
@@ -112,7 +108,7 @@ export class Retries {
     const errors = problemsOf(done);
     const captured = { ...done, notices: [...queued.notices, ...done.notices] };
     const tried = { ...queued, job: { ...job, success: errors.length === 0, errors, ...keptWarnings(job, captured) } };
-    // Who asks for a rollback takes a refusal as final.
+    // A sender that asks for a rollback takes a refusal as final.
     const things = job.captureErrorBehaviour === 'rollback' ? [] : thingsMissing(captured);
     const lastTriedAt = Date.now();
     const { firstTriedAt = lastTriedAt } = queued;

@@ -64,18 +64,10 @@ function nameOf(id: string): string {
   return attributeNamed(word) === id && !word.includes(',') ? word : id;
 }
 
-export interface AttributeFilter {
-  /** False for an entry of a vocabulary that the standard lacks, such as one of employees, unless it has a GS1 key. */
-  isPublished(element: VocabularyElement): boolean;
-  /** Returns what may be published of the attributes. */
-  published(attributes: readonly Attribute[]): readonly Attribute[];
-  /** The names of what it has left out so far, as `--attributes` takes them. */
-  readonly leftOut: ReadonlySet<string>;
-}
-
 /** `named` are the attributes, the vocabularies, and the fields within standard ones, that the user publishes besides the standard's. */
-export function createAttributeFilter(named: readonly string[] = []): AttributeFilter {
+export function createAttributeFilter(named: readonly string[] = []) {
   const allowed = new Set([...named, ...named.map(attributeNamed)]);
+  /** The names of what it has left out so far, as `--attributes` takes them. */
   const leftOut = new Set<string>();
 
   function standardPart(value: Json): Json {
@@ -105,6 +97,7 @@ export function createAttributeFilter(named: readonly string[] = []): AttributeF
     return json === '{}' && attribute.json !== json ? [] : [{ id, json }];
   }
 
+  /** False for an entry of a vocabulary that the standard lacks, such as one of employees, unless it has a GS1 key. */
   function isPublished({ id, vocabularies }: VocabularyElement): boolean {
     const isStandard = (type: string): boolean => type.startsWith(VOCABULARY_TYPES) || allowed.has(type);
     if (vocabularies.length === 0 || vocabularies.some(isStandard) || digitsOf(canonicalUri(id)) !== null) return true;
@@ -112,7 +105,7 @@ export function createAttributeFilter(named: readonly string[] = []): AttributeF
     return false;
   }
 
-  return { isPublished, published: attributes => attributes.flatMap(publishedPart), leftOut };
+  return { isPublished, published: (attributes: readonly Attribute[]) => attributes.flatMap(publishedPart), leftOut };
 }
 
 /** A document can have thousands, and the gateway keeps this text with each job. */

@@ -7,6 +7,7 @@ import { DESCRIPTIONS_KEPT } from '../../../../ledger/rules-version.ts';
 import { FaultError, unwrap } from '../../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { idBatches } from '../../client/id-batches.ts';
 import { mergedById } from '../../queries/master-data/vocabularies.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import {
@@ -25,7 +26,6 @@ import {
 import { supplyHint } from '../hints.ts';
 import { type CapturePorts, signWith } from '../ports.ts';
 import { createAttributeFilter, leftOutText } from './attributes.ts';
-import { fetchParents } from './parents.ts';
 
 export interface RefusedElement {
   readonly id: string;
@@ -87,8 +87,9 @@ export async function planMasterData(
   const read = documents.map(elements => readElements(elements, ports, replace));
   const all = read.flatMap(({ elements }) => elements);
   const member = all.length === 0 ? null : await ports.chainInfo.memberOf(ports.wallet.address);
-  const parents = await fetchParents(ports.nodes[0]!, member, all);
-  const known = await fetchDescriptions([...new Set([...all.map(({ id }) => id), ...parents.all])], member, ports);
+  const parentsOf = await fetchParents(all, member, ports);
+  const ids = new Set([...all.map(({ id }) => id), ...[...parentsOf.values()].flat()]);
+  const known = await fetchDescriptions([...ids], member, ports);
   const changes: Pending[] = [];
 
   /** Returns false if it is refused. */
@@ -110,7 +111,7 @@ export async function planMasterData(
     const accepted = elements.filter(element => plan({ element, replace, result }));
     const unchanged = new Set(accepted.map(({ id }) => id));
     for (const { element } of changes.slice(first)) unchanged.delete(element.id);
-    for (const [id, gone] of parents.move(accepted)) {
+    for (const [id, gone] of move(parentsOf, accepted)) {
       const before = known.get(id) ?? NO_DESCRIPTION;
       const children = before.children.filter(child => !gone.has(child));
       if (children.length === before.children.length) continue;
@@ -154,14 +155,46 @@ async function fetchDescriptions(ids: readonly string[], member: MemberId | null
   const known = new Map<string, Description | null>();
   for (let from = 0; member !== null && from < ids.length; from += LOOKUPS_MAX) {
     const some = ids.slice(from, from + LOOKUPS_MAX);
-    const answers = await nodes[0]!.callMany(
-      'state_get',
-      some.map(id => ({ key: descriptions.path(id, member) })),
-    );
+    const keys = some.map(id => ({ key: descriptions.path(id, member) }));
+    const answers = await nodes[0]!.callMany('state_get', keys);
     for (const [i, id] of some.entries())
       known.set(id, decodeEntry(descriptions, unwrap(answers[i]!).value, id, member));
   }
   return known;
+}
+
+/** Fetches the parents that a member has given to the parents and children in `elements`. */
+async function fetchParents(elements: readonly VocabularyElement[], member: MemberId | null, { nodes }: CapturePorts) {
+  const places = [...new Set(elements.flatMap(({ id, children }) => (children.length > 0 ? [id, ...children] : [])))];
+  const parentsOf = new Map<string, readonly string[]>();
+  if (member === null) return parentsOf;
+  for (const ids of idBatches(places)) {
+    const found = unwrap(await nodes[0]!.call('supply_getParents', { member, ids }));
+    for (const [i, id] of ids.entries()) parentsOf.set(id, found[i]!);
+  }
+  return parentsOf;
+}
+
+/**
+ * Updates `parentsOf` with the elements of a document, and returns the children that each former parent loses. The
+ * ledger only adds to the children of an id, so such a parent has to be recorded again without them.
+ */
+function move(parentsOf: Map<string, readonly string[]>, elements: readonly VocabularyElement[]) {
+  const lost = new Map<string, Set<string>>();
+  function setParents(child: string, parents: readonly string[]): void {
+    for (const former of parentsOf.get(child) ?? [])
+      if (!parents.includes(former)) lost.getOrInsert(former, new Set()).add(child);
+    parentsOf.set(child, parents);
+  }
+  const links = elements.flatMap(({ id, children }) => children.map(child => ({ parent: id, child })));
+  // EPCIS allows several parents. One document can name them.
+  const named = new Map<string, string[]>();
+  for (const { parent, child } of links) named.getOrInsert(child, []).push(parent);
+  for (const [child, parents] of named) setParents(child, parents);
+  // A parent that was within its new child leaves it: the two were the wrong way round.
+  for (const { parent, child } of links)
+    if (!named.has(parent)) setParents(parent, parentsOf.get(parent)?.filter(outer => outer !== child) ?? []);
+  return lost;
 }
 
 function* batchesOf(changes: readonly Pending[], bytesMax: number): Generator<readonly Pending[]> {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { adaptiveBatchSize } from '../../../../modules/supply/capture/batch-size.ts';
+import { adaptiveBatchSize } from '../../../../modules/supply/capture/capture.ts';
 
 it('batches of events grow while they become final soon, and shrink after a slow one', () => {
   let now = 0;
