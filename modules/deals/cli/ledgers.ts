@@ -1,4 +1,4 @@
-/** Queries the ledgers of a deal, and formats its status. */
+/** Queries several ledgers for a deal or for those of an account, and formats their status. */
 
 import { Option } from 'commander';
 import {
@@ -15,16 +15,26 @@ import {
   unitsOfNode,
 } from '../../../cli/module.ts';
 import type { DealPayment } from '../../../client/api.ts';
+import { everyItem } from '../../../client/reading/pages.ts';
 import { fetchEntry } from '../../../client/reading/state-reader.ts';
-import { isTransient } from '../../../client/rpc/node-faults.ts';
+import { isTransient, valueIfAny } from '../../../client/rpc/node-faults.ts';
 import type { CallOptions, Rpc } from '../../../client/rpc/rpc.ts';
 import { formatAmount } from '../../../client/text/amount.ts';
 import { wordsOf } from '../../../client/text/enum-words.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
+import type { Address } from '../../../ledger/types/address.ts';
+import { compareText } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, FaultError, ok, unwrap } from '../../../ledger/types/errors.ts';
 import { type ChainId, isChainId, type TransactionId } from '../../../ledger/types/ids.ts';
 import { dealsClient } from '../client/module.ts';
-import { type DealView, dealStatus, dealStatusText, fetchDealView } from '../client/status.ts';
+import {
+  type DealStatus,
+  type DealView,
+  dealIfKnown,
+  dealStatus,
+  dealStatusText,
+  fetchDealView,
+} from '../client/status.ts';
 
 export const parseChainId = accept<ChainId>(isChainId, 'chain id', 'see quorate deal ledgers');
 
@@ -92,6 +102,61 @@ export const fetchDealViews = (
   options?: CallOptions,
 ): Promise<Answers<QueriedDeal>> =>
   queryAll(nodes, async ({ rpc }) => ({ ...(await fetchDealView(rpc, deal, options)), rpc, unitOf: unitsOfNode(rpc) }));
+
+export interface ListedDeal extends DealStatus {
+  readonly account: Address;
+  readonly id: TransactionId;
+}
+
+/** How many of the latest transactions of an account are searched for deals that have ended. */
+const TRANSACTIONS_SEARCHED = 50;
+
+/**
+ * Returns the deals of an account: first those that are open or still hold money, the next to expire on top; then those
+ * that ended lately, the newest first.
+ */
+export async function dealsOf(account: Address, ledgers: readonly QueriedLedger[]): Promise<readonly ListedDeal[]> {
+  /** The time of the latest known transaction of the account about each deal. */
+  const latest = new Map<TransactionId, string>();
+  const add = (id: TransactionId, time: string) => {
+    if (time >= (latest.get(id) ?? '')) latest.set(id, time);
+  };
+  const listed = await Promise.all(
+    ledgers.map(async ({ rpc }) => {
+      const open = unwrap(await everyItem(rpc, 'deal_list', { address: account }));
+      const history = await rpc.call('account_getHistory', { address: account, limit: TRANSACTIONS_SEARCHED });
+      // Nodes do not have to keep this history.
+      // Ignore deals that the account only settled for others: their events do not name it.
+      for (const { time, events } of valueIfAny(history)?.items ?? [])
+        for (const { attributes } of events)
+          if (attributes.deal && Object.values(attributes).includes(account))
+            add(attributes.deal as TransactionId, time);
+      for (const { id } of open) add(id, '');
+      return new Map(open.map(state => [state.id, state]));
+    }),
+  );
+  // As long as a deal is open, every ledger that knows of it lists it.
+  const notOpen = [...latest.keys()].filter(id => !listed.some(states => states.get(id)?.open));
+  await Promise.all(
+    ledgers.map(async ({ rpc, ledger }, i) => {
+      const missing = notOpen.filter(id => !listed[i]!.has(id)).map(deal => ({ deal }));
+      for (const [at, answer] of (await rpc.callMany('deal_get', missing)).entries()) {
+        const state = dealIfKnown(ledger, answer);
+        if (state !== null) listed[i]!.set(missing[at]!.deal, state);
+      }
+    }),
+  );
+  const known = [...latest.keys()].map(id => {
+    const views = ledgers.map(({ ledger, now }, i) => ({ ledger, now, state: listed[i]!.get(id) ?? null }));
+    return { account, id, ...dealStatus(views) };
+  });
+  const isDone = ({ outcome, payments }: ListedDeal): boolean =>
+    outcome !== null && payments.every(payment => payment.status !== 'setAside');
+  return [
+    ...known.filter(deal => !isDone(deal)).sort((a, b) => compareText(a.until ?? '', b.until ?? '')),
+    ...known.filter(isDone).sort((a, b) => compareText(latest.get(b.id)!, latest.get(a.id)!)),
+  ];
+}
 
 /** Formats an amount with the decimals of its token, or in base units if the token's ledger was not queried. */
 export async function paymentAmountText(

@@ -112,17 +112,14 @@ async function namesOfDeals(
 ): Promise<ReadonlyMap<ReceiptEvent, string>> {
   const others: readonly Nodes[] = options.other ?? [];
   const eventsByDeal = Map.groupBy(events, ({ attributes }) => attributes.deal);
-  const ids = [...eventsByDeal.keys()].filter(id => id !== undefined);
+  const params = [...eventsByDeal.keys()].filter(id => id !== undefined).map(id => ({ id }));
   const names = new Map<ReceiptEvent, string>();
   for (const ledger of [rpc, ...others.map(nodes => nodes.rpc)]) {
-    const openings = await ledger.callMany(
-      'tx_get',
-      ids.map(id => ({ id })),
-    );
+    const openings = await ledger.callMany('tx_get', params);
     for (const [i, opening] of openings.entries()) {
       const named = idempotency.withNames(valueIfAny(opening)?.receipt?.events ?? []);
       const name = named.find(([{ kind }]) => kind === 'deals.opened')?.[1];
-      if (name) for (const event of eventsByDeal.get(ids[i])!) names.set(event, name);
+      if (name) for (const event of eventsByDeal.get(params[i]!.id)!) names.set(event, name);
     }
   }
   return names;

@@ -41,6 +41,7 @@ import { setAside } from '../rules/set-aside.ts';
 import {
   type Answers,
   connectLedgers,
+  dealsOf,
   dealText,
   fetchDealViews,
   noteForcedTransfers,
@@ -50,7 +51,6 @@ import {
   queryAll,
   reportUnreachable,
 } from './ledgers.ts';
-import { dealsOf } from './list.ts';
 import { areAgreed, parseSumOnLedger, type SumOnLedger } from './sum.ts';
 
 interface SettleOptions extends PassphraseOptions {
@@ -402,7 +402,7 @@ async function settleAll(context: Context, options: SettleOptions): Promise<void
   const due = (await dealsOf(resolveAddress(context, options.wallet), ledgers)).filter(canSettle);
   const account = due.length === 0 ? null : await openSignatory({ home, output }, options.wallet, options);
   const release = onTerminationSignal(() => output.fault(interruptedFault('run the command again')));
-  // This may try a deal twice, which does nothing twice.
+  // `lookUpAll` may repeat a call. That is safe, as settling takes no step twice.
   const deals = await lookUpAll(due, async ({ id }): Promise<SettledDeal> => {
     try {
       const session = await openSession(context, id, options, null);

@@ -16,14 +16,15 @@ import { canSettle, dealStatus, dealStatusText } from '../client/status.ts';
 import { endedDeals } from '../rules/deal.ts';
 import {
   connectLedgers,
+  dealsOf,
   dealText,
   fetchDealViews,
+  type ListedDeal,
   othersOption,
   paymentAmountText,
   type QueriedLedger,
   reportUnreachable,
 } from './ledgers.ts';
-import { dealsOf, type ListedDeal } from './list.ts';
 
 export function registerDealShow(deal: Command): void {
   deal

@@ -23,11 +23,17 @@ import type { RemoteProof } from '../rules/remote-ledgers.ts';
 import { report } from '../rules/report.ts';
 import { setAside } from '../rules/set-aside.ts';
 import { settle } from '../rules/settle.ts';
-import { type AgreedPayment, checkAgreed } from './agreement.ts';
 import { checkCanSign, type Party } from './party.ts';
 import { fitProof } from './remote-proof.ts';
 import { fetchDealView, ledgerFault } from './status.ts';
-import { checkMutualTrust, checkTrustBothWays, openingProof, stateProof } from './terms.ts';
+import {
+  type AgreedPayment,
+  checkAgreed,
+  checkMutualTrust,
+  checkTrustBothWays,
+  openingProof,
+  stateProof,
+} from './terms.ts';
 
 export interface DealLedgers {
   /** The ledger on which the deal was opened. It decides the deal. */
@@ -122,8 +128,8 @@ export const nextPayment = (
   payer: Address,
 ): Promise<Result<PreparedStep | null, Fault>> =>
   catchFaults(async () => {
-    const { deciding, open } = await fetchDecidedDeal(decider, deal);
-    return open && nextToPay({ deal, open }, deciding, others, { address: payer });
+    const { deciding, state } = await fetchDecidedDeal(decider, deal);
+    return state.open && nextToPay({ deal, open: state.open }, deciding, others, { address: payer });
   });
 
 /** Converts a thrown {@link FaultError} to a result with a plain fault, like those of other functions. */
@@ -158,14 +164,11 @@ async function takeSteps(deal: TransactionId, given: DealLedgers, options: Settl
   });
 }
 
-/**
- * A deal as the ledger that decides it knows it. `now` is the time of the node, and `open` null if the deal has ended.
- */
+/** A deal as the ledger that decides it knows it. `now` is the time of the node. */
 interface DecidedDeal {
   readonly deciding: LedgerClient;
   readonly now: string;
   readonly state: DealState;
-  readonly open: DealState['open'];
 }
 
 /** Throws the fault of the node, or LEDGER_MISSING if another ledger decides the deal. */
@@ -175,12 +178,12 @@ async function fetchDecidedDeal(rpc: Rpc, deal: TransactionId): Promise<DecidedD
   if (!answer.ok) throw ledgerFault(ledger, answer.error);
   const { open, ended, setAside: escrows } = answer.value;
   if (open === null && ended === null) throw wrongDecider(ledger, escrows[0]?.decider);
-  return { deciding: { ledger, rpc }, now, state: answer.value, open };
+  return { deciding: { ledger, rpc }, now, state: answer.value };
 }
 
 /** The next step that can be taken for a deal; null if there is none. */
 async function nextStep(
-  { deciding, now, state: { id: deal, ended }, open }: DecidedDeal,
+  { deciding, now, state: { id: deal, ended, open } }: DecidedDeal,
   others: readonly Rpc[],
   options: SettleOptions,
 ): Promise<PreparedStep | null> {

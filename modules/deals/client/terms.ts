@@ -9,9 +9,10 @@ import { fetchTransaction } from '../../../client/transactions/recorded-transact
 import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
 import { transactionId } from '../../../ledger/crypto/ids.ts';
 import { bundle, type Claim, SET_CHANGES_MAX } from '../../../ledger/proof/bundle.ts';
+import type { Address } from '../../../ledger/types/address.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { decode, decodeTrusted } from '../../../ledger/types/codec.ts';
-import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import { err, type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import type { Operation, TransactionBody } from '../../../ledger/types/transaction.ts';
 import type { Terms } from '../rules/deal.ts';
@@ -44,6 +45,50 @@ export async function readDeal(rpc: Rpc, deal: TransactionId): Promise<Result<De
     setAside: open.payments[i]?.setAside === true,
   }));
   return ok({ ...state.value, open: { ...open, until: formatTimestamp(terms.until), payments } });
+}
+
+/** A payment of a deal. The amount is in base units. */
+export interface AgreedPayment {
+  readonly ledger: string;
+  readonly from: string;
+  readonly to: string;
+  readonly token: string;
+  readonly amount: bigint | string;
+}
+
+const ownPayments = (payments: readonly AgreedPayment[], account: Address): string =>
+  payments
+    .filter(({ from, to }) => from === account || to === account)
+    .map(({ ledger, from, to, token, amount }) => `${amount} base units of ${token} on ${ledger} from ${from} to ${to}`)
+    .sort()
+    .join(', ');
+
+/**
+ * Whoever opens a deal can write anything into it. Throws TERMS_DIFFER unless the account gives and gets exactly what
+ * it does in `agreed`. Without `agreed`, throws TERMS_MISSING unless it has opened the deal itself. The terms are those
+ * of the transaction whose hash is the id of the deal, which no node can falsify.
+ */
+export async function checkAgreed(
+  decider: Rpc,
+  deal: TransactionId,
+  account: Address,
+  agreed: readonly AgreedPayment[] | undefined,
+): Promise<void> {
+  const { sender, operations } = unwrap(await fetchTransaction(decider, deal)).body;
+  if (agreed === undefined && sender === account) return;
+  if (agreed === undefined)
+    throw new FaultError({
+      code: 'TERMS_MISSING',
+      message: 'nothing was accepted: another account has set the terms of this deal',
+      hint: 'pass the payments that were agreed as the option `agreed`',
+    });
+  const offered = ownPayments(openedTerms(operations)?.payments ?? [], account);
+  if (offered === ownPayments(agreed, account)) return;
+  throw new FaultError({
+    code: 'TERMS_DIFFER',
+    message: `these are not the terms that were agreed: the deal has ${offered}`,
+    hint: 'nothing was accepted: check what was agreed, and ask for a new offer',
+  });
 }
 
 /**
