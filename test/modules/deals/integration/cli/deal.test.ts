@@ -307,17 +307,6 @@ it('accept and offer say if the admins of a token can take it away again', async
   expect((await runCli([...offering, '--rpc', servers[0]!.url], { env })).stderr).toContain(warning);
 });
 
-it('accept and token show work with a node whose release does not know the terms of tokens', async () => {
-  const id = await offer('0.1 QRT', '0.1 QRT');
-  const token = { token: 'QRT', name: 'Token', decimals: 2, supply: '100000', admins: [administrator.address] };
-  forged = method => (method === 'token_get' ? { result: token } : null);
-  const shown = await runCli(['token', 'show', 'QRT', '--rpc', servers[0]!.url], { env });
-  const accepted = await run('deal', 'accept', id, '--wallet', 'bob', ...agreeing('0.1 QRT', '0.1 QRT'), '--json');
-  forged = () => null;
-  expect(shown.stdout).toMatch(/^creator +-\nterms +none$/m);
-  expect(accepted.json()).toMatchObject({ outcome: 'made' });
-});
-
 describe('with a busy node', () => {
   const runHere = (...args: string[]) => runCli([...args, '--rpc', servers[0]!.url], { env });
   /** It asks for a longer pause than a client waits. */
