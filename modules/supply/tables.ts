@@ -67,8 +67,7 @@ const read = new WeakMap<Recorded, readonly SupplyRecord[]>();
 /** What a transaction has recorded for the first time. */
 function recordsOf(recorded: Recorded): readonly SupplyRecord[] {
   if (!recorded.receipt.events.some(({ kind }) => FIRST_RECORDS.includes(kind))) return [];
-  if (!read.has(recorded)) read.set(recorded, readRecords(recorded));
-  return read.get(recorded)!;
+  return read.getOrInsertComputed(recorded, readRecords);
 }
 
 const events = table({

@@ -22,7 +22,7 @@ import { eventOf } from '../queries/events.ts';
 import { conflicts, conflictsPrefix } from '../rules/conflicts/conflict.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { eventRecordObject } from './schemas.ts';
-import { presentEvent } from './things.ts';
+import { presentRecord } from './things.ts';
 
 const conflictObject = named(
   'SupplyConflict',
@@ -44,7 +44,7 @@ export function listConflicts(reader: Reader): Method {
     const [, hash, member] = path.split('/') as [string, Hash, MemberId];
     const claim = conflicts.get(reader, hash)!.find(each => each.member === member)!;
     const { parties, code, concerns, recordTime, transaction } = claim;
-    const { container: _, ...event } = presentEvent(eventOf(reader, hash)!);
+    const event = presentRecord(eventOf(reader, hash)!);
     return { member, parties, code, concerns, flaggedAt: formatTimestamp(recordTime), transaction, event };
   }
   return method({

@@ -43,7 +43,7 @@ import type { Reader } from '../rules/recall/reader.ts';
 import { toEventQuery } from './event-query.ts';
 import { type FoundEvent, SEARCH_COST, searchCursor, searchEvents } from './event-search.ts';
 import { epcText, eventRecordObject, idOrNull, idText, textOrNull } from './schemas.ts';
-import { presentEvent } from './things.ts';
+import { presentRecord } from './things.ts';
 
 /** Whether a thing is the parent of an event, goes into a transformation, comes out of it, or none of these. */
 const THING_ROLES = ['parent', 'object', 'input', 'output'] as const;
@@ -149,9 +149,8 @@ const withRole = (role: Role, items: readonly Id[], amounts: readonly Quantity[]
 export function findEvents(chain: ChainReader, reader: Reader): Method {
   const present = ({ hash, content }: FoundEvent, allThings = false): ValueOf<typeof foundObject> => {
     const { things, thingsCount } = thingsOf(content, allThings ? Number.MAX_SAFE_INTEGER : THINGS_SHOWN);
-    const { container: _, ...event } = presentEvent(eventOf(reader, hash)!);
     return {
-      ...event,
+      ...presentRecord(eventOf(reader, hash)!),
       readPoint: content.readPoint,
       bizLocation: content.bizLocation,
       orders: content.transactions,

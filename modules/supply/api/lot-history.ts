@@ -4,10 +4,10 @@
  */
 
 import { LRUCache } from 'lru-cache';
+import type { Page } from '../../../client/api.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { createPageLimiter } from '../../../node/module.ts';
 import { type EventAnswer, findMentions, type Mention, readMentions } from '../queries/events.ts';
-import type { Page } from '../queries/keys.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { newReaderId } from './walk-pager.ts';

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import type { Page } from '../../../client/api.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import {
@@ -23,7 +24,6 @@ import { type ConnectedStep, trace } from '../queries/connected-trace.ts';
 import { eventsOf } from '../queries/events.ts';
 import { contentsPage, inbound, inventory } from '../queries/inventory.ts';
 import { type ItemAnswer, itemOf, type LotAnswer } from '../queries/item.ts';
-import type { Page } from '../queries/keys.ts';
 import { itemsWith, lotsNumbered } from '../queries/label-numbers.ts';
 import { countItems } from '../queries/lot-items.ts';
 import { lotsWith } from '../queries/lots.ts';

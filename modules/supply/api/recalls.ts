@@ -32,7 +32,7 @@ import { hashUri, parseEventHash } from '../rules/epcis/event-hash.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { eventRecords } from '../rules/record.ts';
 import { endedRecallObject, epcText, nearestRecall, recallObject, recallStep } from './schemas.ts';
-import { parseRecordedEpc, presentEvent } from './things.ts';
+import { parseRecordedEpc, presentRecord } from './things.ts';
 import { createWalkPager, WALK_COST, WALK_ERRORS, WALK_NOTE, WALKS, type WalkPorts } from './walk-pager.ts';
 
 export const recallMethods = (walks: WalkPorts): Method[] => [
@@ -106,10 +106,7 @@ function recallItem(walks: WalkPorts): Method {
 }
 
 function getRecalls(walks: WalkPorts): Method {
-  const present = ({ event, ...recall }: RecallAnswer) => {
-    const { container: _, ...shown } = presentEvent(event);
-    return { ...recall, event: shown };
-  };
+  const present = (recall: RecallAnswer) => ({ ...recall, event: presentRecord(recall.event) });
   return method({
     name: 'supply_getRecalls',
     summary:
@@ -164,10 +161,11 @@ function getRecalls(walks: WalkPorts): Method {
 }
 
 function getEndedRecalls(walks: WalkPorts): Method {
-  const present = ({ event, end, ...recall }: EndedRecall): ValueOf<typeof endedRecallObject> => {
-    const { container: _, ...shown } = presentEvent(event);
-    return { ...recall, event: shown, end: { ...end, time: formatTimestamp(end.time) } };
-  };
+  const present = ({ event, end, ...recall }: EndedRecall): ValueOf<typeof endedRecallObject> => ({
+    ...recall,
+    event: presentRecord(event),
+    end: { ...end, time: formatTimestamp(end.time) },
+  });
   return method({
     name: 'supply_getEndedRecalls',
     summary:

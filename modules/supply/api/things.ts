@@ -57,3 +57,9 @@ export const presentEvent = ({
   eventTime: formatTimestamp(event.eventTime),
   recordTime: formatTimestamp(event.recordTime),
 });
+
+/** For an event that is not part of a thing's history, and so concerns no container. */
+export function presentRecord(event: EventAnswer): Omit<ValueOf<typeof eventObject>, 'container'> {
+  const { container: _, ...shown } = presentEvent(event);
+  return shown;
+}

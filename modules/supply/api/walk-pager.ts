@@ -27,24 +27,6 @@ const THINGS_KEPT_MAX = 2_000_000;
 /** What a short walk counts as, because it may have read much more than it found. */
 const THINGS_COUNTED_MIN = 50_000;
 
-/**
- * Keeps unfinished walks for their next page: started from its beginning each time, every page of a large recall would
- * take longer than the one before. If they become too large, those that were used longest ago are dropped.
- */
-function createKeptWalks() {
-  const walks = new LRUCache<string, Walk<unknown>>({ maxSize: THINGS_KEPT_MAX });
-  return {
-    take(name: string): Walk<unknown> | undefined {
-      const walk = walks.get(name);
-      walks.delete(name);
-      return walk;
-    },
-    keep(name: string, walk: Walk<unknown>, found: number): void {
-      walks.set(name, walk, { size: Math.max(found, THINGS_COUNTED_MIN) });
-    },
-  };
-}
-
 /** Things in the pages that a pager keeps, at some 500 bytes each. */
 const THINGS_ANSWERED_MAX = 20_000;
 
@@ -82,13 +64,17 @@ type Start = Pick<Id, 'uri'>;
 export interface WalkPorts {
   readonly reader: Reader;
   readonly parse: (epc: string) => Result<Start, Fault>;
-  readonly kept: ReturnType<typeof createKeptWalks>;
+  /**
+   * Unfinished walks, for their next page: started from its beginning each time, every page of a large recall would take
+   * longer than the one before. If they become too large, those that were used longest ago are dropped.
+   */
+  readonly kept: LRUCache<string, Walk<unknown>>;
 }
 
 export const createWalkPorts = (reader: Reader, parse: WalkPorts['parse']): WalkPorts => ({
   reader,
   parse,
-  kept: createKeptWalks(),
+  kept: new LRUCache({ maxSize: THINGS_KEPT_MAX }),
 });
 
 /** The parameters of a method that follows what is recorded of a thing. */
@@ -142,7 +128,8 @@ export function createWalkPager<T, U>(
     context: CallContext,
   ): Promise<Result<Page<U>, Fault>> {
     const nameAt = (at: string) => `${work.name} ${at} ${id.uri}`;
-    const walk = (kept.take(nameAt(cursor ?? '')) as Walk<T> | undefined) ?? begin(reader, id);
+    const walk = (kept.get(nameAt(cursor ?? '')) as Walk<T> | undefined) ?? begin(reader, id);
+    kept.delete(nameAt(cursor ?? ''));
     const [from = null, readerId = newReaderId(), expected = ''] = cursor?.split('.') ?? [];
     const endsAt = performance.now() + pageMsMax;
     const isDue = () => performance.now() > endsAt;
@@ -158,7 +145,7 @@ export function createWalkPager<T, U>(
     // Clients give up on a node that repeats a cursor.
     const after =
       next && `${next}.${next === from ? newReaderId() : readerId}.${isSkipping ? expected : checksumAfter}`;
-    if (after !== null) kept.keep(nameAt(after), walk, Number(next));
+    if (after !== null) kept.set(nameAt(after), walk, { size: Math.max(Number(next), THINGS_COUNTED_MIN) });
     return ok({ items: items.map(present), next: after && encodeCursor(after) });
   }
 

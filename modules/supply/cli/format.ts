@@ -158,15 +158,8 @@ const INDENTED_DEPTH_MAX = 40;
  * becomes a root.
  */
 export function tree(branches: readonly Branch[]): string {
-  const ids = new Set(branches.map(branch => branch.id));
-  const children = new Map<string | null, Branch[]>();
-  for (const branch of branches) {
-    const parent =
-      branch.parent !== null && branch.parent !== branch.id && ids.has(branch.parent) ? branch.parent : null;
-    const siblings = children.get(parent);
-    if (siblings === undefined) children.set(parent, [branch]);
-    else siblings.push(branch);
-  }
+  const ids = new Set<string | null>(branches.map(branch => branch.id));
+  const children = Map.groupBy(branches, ({ id, parent }) => (parent !== id && ids.has(parent) ? parent : null));
   const lines: string[] = [];
   const seen = new Set<Branch>();
   // Use a stack instead of recursion, because a chain can have tens of thousands of steps.

@@ -77,11 +77,9 @@ function* postingsOf({ transactions }: IdentifiedBlock, receipts: readonly Recei
         const term = indexedAs(each);
         if (term === null || terms.has(term)) continue;
         terms.add(term);
-        const name = nameOf(term);
-        const existing = found.get(name);
-        if (existing === undefined) found.set(name, [posting]);
+        const postings = found.getOrInsertComputed(nameOf(term), () => []);
         // Two terms of the event can have the same name.
-        else if (existing.at(-1) !== posting) existing.push(posting);
+        if (postings.at(-1) !== posting) postings.push(posting);
       }
       yield;
     }

@@ -10,9 +10,9 @@ import { containmentsOf, isPart } from '../rules/recall/containments.ts';
 import { inputsUntil, lotsOf, outputsSince, thingsOf, transformationsOf } from '../rules/recall/links.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { pagedWalk, type Walk } from './paged-walk.ts';
-import { type Direction, THINGS_MAX, type TraceStep, walk } from './trace.ts';
+import { type Direction, THINGS_MAX, type WalkStep, walk } from './trace.ts';
 
-export interface ConnectedStep extends TraceStep {
+export interface ConnectedStep extends WalkStep {
   /** Other things on the same page that lead to this one directly. */
   readonly alsoReachedFrom: readonly string[];
 }
@@ -48,7 +48,7 @@ function* connectionsOf(reader: Reader, things: ReadonlyMap<string, unknown>): G
       for (const [id, until, isInputFlagged] of yield* inputsOf(transformation))
         yield since < until ? [id, uri, isFlagged || isInputFlagged] : undefined;
     }
-    for (const containment of containmentsOf(reader, uri))
+    for (const containment of containmentsOf(reader, 'stay', uri))
       yield containment && isPart(reader, containment)
         ? [uri, containment.container, isUnconfirmed(reader, containment.record)]
         : undefined;
@@ -58,7 +58,7 @@ function* connectionsOf(reader: Reader, things: ReadonlyMap<string, unknown>): G
 /** Adds the connections to the steps of a page. Void steps have none, and confirmed ones none by flagged events. */
 function* withConnections(
   reader: Reader,
-  steps: readonly TraceStep[],
+  steps: readonly WalkStep[],
   direction: Direction,
 ): Coroutine<readonly ConnectedStep[]> {
   const found = new Map(steps.flatMap(step => (step.void ? [] : [[step.id, new Set<string>()]])));

@@ -1,6 +1,7 @@
 /** Finds recorded events: by an id that they name, by their hash, or by their `eventID`. */
 
 import { sha256Hex } from '#crypto';
+import type { Page } from '../../../client/api.ts';
 import { compareText, utf8 } from '../../../ledger/types/bytes.ts';
 import type { Hash, Height, MemberId, Millis } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
@@ -13,7 +14,6 @@ import { ALWAYS } from '../rules/recall/periods.ts';
 import { keysUnder, type Reader } from '../rules/recall/reader.ts';
 import { declarationRecords, type EventRecord, eventRecords, sortableTime, witnesses } from '../rules/record.ts';
 import { segment } from '../rules/state-keys.ts';
-import type { Page } from './keys.ts';
 import { keysByTime } from './timelines.ts';
 
 /** One event of an id's history. */

@@ -1,28 +1,12 @@
 /** What a member holds, what is in transit to it, and what is in a container. */
+
+import type { Page, StockLine } from '../../../client/api.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import { contentsOf } from '../rules/items/contents.ts';
 import { heldBy, insideOf, type Place, placePath } from '../rules/items/place.ts';
 import { keysUnder, type Reader, uncountedPrefix, uncountedUnder } from '../rules/recall/reader.ts';
 import { segment, thingOfPath, uriOfSegment } from '../rules/state-keys.ts';
-import type { Page } from './keys.ts';
 import { quantityAt } from './whereabouts.ts';
-
-/** An item, or an amount of a lot. */
-export interface StockLine {
-  readonly id: string;
-  readonly type: 'item' | 'lot';
-  /** Null for an item, and for a lot of which events moved some there without stating how much. */
-  readonly quantity: string | null;
-  readonly unit: string | null;
-  /** How many things are directly inside an item. {@link contentsPage} lists them. */
-  readonly contents: number;
-}
-
-export interface InboundLine extends StockLine {
-  readonly from: MemberId;
-  /** Null: any member may receive it. */
-  readonly to: MemberId | null;
-}
 
 function line(reader: Reader, path: string, place: Place): StockLine {
   const thing = thingOfPath(path);
@@ -112,7 +96,7 @@ const RECEIPTS_READ_MAX = 500;
  * What was shipped to the member, then what was shipped without a destination. Lots with an unknown amount come last,
  * without those of which the member has received some: {@link inventory} lists them.
  */
-export function inbound(reader: Reader, member: MemberId, cursor: string | null, limit: number): Page<InboundLine> {
+export function inbound(reader: Reader, member: MemberId, cursor: string | null, limit: number): Page<StockLine> {
   const split = (rest: string): readonly [from: MemberId, path: string] => {
     const slash = rest.indexOf('/');
     return [rest.slice(0, slash) as MemberId, rest.slice(slash + 1)];

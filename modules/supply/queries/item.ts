@@ -1,4 +1,6 @@
 /** What the ledger knows about an item or lot: where it is, its origin and its alerts. */
+
+import type { Whereabouts } from '../../../client/api.ts';
 import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 import { type Alert, alerts } from '../rules/alerts.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
@@ -9,7 +11,7 @@ import type { Reader } from '../rules/recall/reader.ts';
 import { eventRecords, isVoid } from '../rules/record.ts';
 import { segment } from '../rules/state-keys.ts';
 import { idsOf } from './keys.ts';
-import { type LotStock, stockOf, UNKNOWN, type Whereabouts, whereabouts } from './whereabouts.ts';
+import { type LotStock, stockOf, UNKNOWN, whereabouts } from './whereabouts.ts';
 
 export interface ItemAnswer {
   /** Canonical id. */

@@ -1,13 +1,6 @@
-/** Ways to list the keys of a node's index that only queries need. */
 import { classUriOf } from '../rules/epcis/epc-id.ts';
 import { firstIdOf, type Reader } from '../rules/recall/reader.ts';
 import { segment } from '../rules/state-keys.ts';
-
-/** A page of an answer. `next` is the cursor of the next page; null: this is the last one. */
-export interface Page<T> {
-  readonly items: readonly T[];
-  readonly next: string | null;
-}
 
 /** Comes after every character of a key. */
 export const LAST = '\x7f';

@@ -1,8 +1,10 @@
 /** Finds items and lots by their number alone, without the GTIN of their product. */
+
+import type { Page } from '../../../client/api.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../rules/epcis/epc-id.ts';
 import { isListed, type Reader } from '../rules/recall/reader.ts';
-import { LAST, type Page } from './keys.ts';
+import { LAST } from './keys.ts';
 
 /**
  * Products that are tried for one page. Without this limit, a member could make it take any time by naming new ones.

@@ -1,10 +1,12 @@
 /** Finds lots by a part of their number, as far as it can be read on a damaged label. */
+
+import type { Page } from '../../../client/api.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { classUriOf } from '../rules/epcis/epc-id.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { segment } from '../rules/state-keys.ts';
 import { lotNumberOf } from './barcode.ts';
-import { idAfter, LAST, type Page } from './keys.ts';
+import { idAfter, LAST } from './keys.ts';
 import { thingsOfClass } from './things-of-class.ts';
 
 /** Lots that are looked at for one page, at a few microseconds each. */
@@ -35,8 +37,9 @@ export function* lotsWith(reader: Reader, part: string, cursor: string | null, l
   let lotsRead = 0;
   for (const lot of allLots(reader, cursor)) {
     yield;
-    if (lot !== undefined && plainNumber(lotNumberOf(lot)!).includes(wanted)) items.push(lot);
-    if (lot !== undefined && (items.length === limit || ++lotsRead >= LOTS_READ_MAX)) return { items, next: lot };
+    if (lot === undefined) continue;
+    if (plainNumber(lotNumberOf(lot)!).includes(wanted)) items.push(lot);
+    if (items.length === limit || ++lotsRead >= LOTS_READ_MAX) return { items, next: lot };
   }
   return { items, next: null };
 }

@@ -1,7 +1,7 @@
 /** Hands out the results of a long walk page by page. */
 import { sha256Text } from '#crypto';
+import type { Page } from '../../../client/api.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import type { Page } from './keys.ts';
 
 /** Yielded repeatedly at the end of a walk that stopped because it had reached its limit. */
 export const TRUNCATED = Symbol('truncated');

@@ -133,19 +133,9 @@ export function* findRecallReach(reader: Reader): Coroutine<RecallReach> {
   const groupsByClass = new Map<string, IdGroup[]>();
   const direct = new Set<IdGroup>();
   yield* followRecalls(reader, (group, isRecalled) => {
-    const others = groupsByClass.get(group.kind);
-    if (others === undefined) groupsByClass.set(group.kind, [group]);
-    else others.push(group);
+    groupsByClass.getOrInsertComputed(group.kind, () => []).push(group);
     if (isRecalled) direct.add(group);
   });
-  return readOnDemand(reader, groupsByClass, direct);
-}
-
-function readOnDemand(
-  reader: Reader,
-  groupsByClass: ReadonlyMap<string, readonly IdGroup[]>,
-  direct: ReadonlySet<IdGroup>,
-): RecallReach {
   const known = new Map<string, ReachedIds>();
   return function* (kind) {
     const groups = groupsByClass.get(kind);

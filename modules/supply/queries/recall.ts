@@ -1,11 +1,12 @@
 /** What to recall because of a bad item or lot, and who has it now. */
 
+import type { RecallStep } from '../../../client/api.ts';
 import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { isUnconfirmed } from '../rules/conflicts/conflict.ts';
 import { classUriOf, type Id } from '../rules/epcis/epc-id.ts';
 import { itemLot, items } from '../rules/items/item.ts';
-import { type Containment, containmentsIn, containmentsOf, walkContainments } from '../rules/recall/containments.ts';
+import { type Containment, containmentsOf, walkContainments } from '../rules/recall/containments.ts';
 import { inputsUntil, outputsSince, thingsOf, transformationsOf } from '../rules/recall/links.ts';
 import { ALL_TIME, addPeriod, covers, isAllTime, type Period, periodsWithin } from '../rules/recall/periods.ts';
 import type { Reader } from '../rules/recall/reader.ts';
@@ -15,8 +16,8 @@ import { introducedAt } from './index-lookups.ts';
 import { type Findings, pagedWalk, TRUNCATED, type Walk } from './paged-walk.ts';
 import { thingsRecalledBy } from './recall-ends.ts';
 import { hasTimelines, keysByTime, PERIODS_READ_MAX } from './timelines.ts';
-import { ownerOf, REACH, type Reach, reachIn, SHOWN, THINGS_MAX, type TraceStep, walk } from './trace.ts';
-import { type LotStock, stockOf, type Whereabouts, whereabouts } from './whereabouts.ts';
+import { ownerOf, REACH, type Reach, reachIn, SHOWN, THINGS_MAX, type WalkStep, walk } from './trace.ts';
+import { stockOf, whereabouts } from './whereabouts.ts';
 
 /**
  * Why a thing is part of a recall, always in relation to the thing `reachedFrom`. `supply_recall` has the consequences.
@@ -39,34 +40,13 @@ export const REASONS = [
 ] as const;
 export type Reason = (typeof REASONS)[number];
 
-/**
- * `stock` and `stockIncomplete` describe a lot. For a class, `stockIncomplete` says that more things were perhaps made
- * from it than are listed.
- */
-export interface RecallStep extends LotStock {
-  readonly id: string;
-  readonly reason: Reason;
-  /** The thing that led to this one; null for the bad thing. */
-  readonly reachedFrom: string | null;
-  /** The event that connects the two; null if there is none. */
-  readonly event: Hash | null;
-  /** Whether only a void event connects the two. Such a thing is shown, but not followed. */
-  readonly void: boolean;
-  /** Whether a flagged event is on the way to it. */
-  readonly unconfirmed: boolean;
-  /** The lot on the label of an item. Null if none is known, and for other ids. */
-  readonly lot: string | null;
-  /** Where an item is. Null for a lot, and if nothing is known. */
-  readonly where: Whereabouts | null;
-}
-
 type Found = Pick<RecallStep, 'id' | 'reason' | 'reachedFrom' | 'event' | 'void'> & {
-  /** Whether things that follow from it were left out. */
+  /** Whether things that follow from it were left out. The answer shows that as `stockIncomplete`. */
   readonly isIncomplete?: boolean;
   readonly unconfirmed?: boolean;
 };
 
-const BY_RELATION: Readonly<Record<TraceStep['relation'], Reason>> = {
+const BY_RELATION: Readonly<Record<WalkStep['relation'], Reason>> = {
   start: 'bad',
   transformed: 'madeFrom',
   lot: 'belongsTo',
@@ -88,11 +68,8 @@ function createContentsReader(reader: Reader, isShown: (uri: string) => boolean)
       const overlaps = contents !== undefined && periodsWithin([contents.period], period).length > 0;
       const isPartial = !isAllTime(period) && !overlaps && reads <= PERIODS_READ_MAX && hasTimelines(reader, container);
       contents = { period: isPartial ? period : ALL_TIME, reads, others: [] };
-      for (const other of containmentsIn(
-        reader,
-        container,
-        keysByTime(reader, 'guest', container, [contents.period]),
-      )) {
+      const keys = keysByTime(reader, 'guest', container, [contents.period]);
+      for (const other of containmentsOf(reader, 'guest', container, keys)) {
         if (other !== undefined) contents.others.push(other);
         yield;
       }
@@ -129,7 +106,7 @@ function* companions(
     yield;
     if (uri === undefined) continue;
     for (const other of yield* othersIn(uri, ALL_TIME)) yield found(other.thing, 'packedWith', uri, other.record);
-    for (const containment of containmentsOf(reader, uri)) {
+    for (const containment of containmentsOf(reader, 'stay', uri)) {
       yield;
       if (containment === undefined) continue;
       const { container, from, until } = containment;
@@ -168,11 +145,7 @@ function* perhapsMade(
   const thingsByClass = new Map<string, string[]>();
   for (const uri of bad) {
     yield;
-    if (uri === undefined) continue;
-    const kind = classUriOf(uri);
-    const others = thingsByClass.get(kind);
-    if (others === undefined) thingsByClass.set(kind, [uri]);
-    else others.push(uri);
+    if (uri !== undefined) thingsByClass.getOrInsertComputed(classUriOf(uri), () => []).push(uri);
   }
   for (const [kind, things] of thingsByClass) {
     yield;

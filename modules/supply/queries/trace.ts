@@ -1,5 +1,6 @@
 /** Provenance: what a thing was made from, and what was made from it, by which traces and recalls find things. */
 
+import type { TraceStep } from '../../../client/api.ts';
 import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { isUnconfirmed } from '../rules/conflicts/conflict.ts';
@@ -28,32 +29,13 @@ import { keysByTime } from './timelines.ts';
 
 export type Direction = 'upstream' | 'downstream';
 
-/** A thing that a trace has reached, and how. */
-export interface TraceStep {
-  readonly id: string;
-  /** Number of steps from the start, which has 0. */
-  readonly depth: number;
-  /** The thing from which it was reached; null at the start. */
-  readonly reachedFrom: string | null;
-  /**
-   * `transformed`: through a transformation. `lot`: as an item of a lot, as the lot of an item, or as a lot or item of
-   * a class. `inside`: it was in the other thing. `around`: the other thing was built into it, by an association event.
-   */
-  readonly relation: 'start' | 'transformed' | 'lot' | 'inside' | 'around';
-  /** Its transformationID, or the hash of its only event. */
-  readonly transformation: string | null;
-  /** The event at the far end of the transformation, or the one that put one thing into the other. */
-  readonly event: Hash | null;
-  /** Whether it was reached only through void events. Such a thing is shown, but not followed. */
-  readonly void: boolean;
-  /** Whether every way to it has a flagged event. */
-  readonly unconfirmed: boolean;
-}
+/** A thing that a walk has reached, and how. */
+export type WalkStep = Omit<TraceStep, 'issuer' | 'alsoReachedFrom'>;
 
 /** How many things a walk reaches at most. It keeps about 150 bytes for each. */
 export const THINGS_MAX = 1_000_000;
 
-type Edge = Omit<TraceStep, 'depth' | 'reachedFrom'> & { readonly reachedFrom: string };
+type Edge = Omit<WalkStep, 'depth' | 'reachedFrom'> & { readonly reachedFrom: string };
 
 /**
  * The member whose transformation it is. An event that others attested belongs to a transformation of each, but its
@@ -244,15 +226,15 @@ export function* walk(
   direction: Direction,
   thingsMax: number,
   reached = new Map<string, Reached>(),
-): Findings<TraceStep> {
+): Findings<WalkStep> {
   for (const start of starts) reached.set(start, combine(0, REACH.all));
   const queue = [...starts];
   const followed = new Map<string, number>();
-  const voidSteps: TraceStep[] = [];
+  const voidSteps: WalkStep[] = [];
   /** What flagged events lead to waits until all else is found. Null from then on. */
   let claimed: (readonly [Edge, Reach])[] | null = [];
 
-  function* visit(edge: Edge, reach: Reach): Findings<TraceStep> {
+  function* visit(edge: Edge, reach: Reach): Findings<WalkStep> {
     const known = reached.get(edge.id);
     const further = reachOf(edge, reach);
     if (known !== undefined && reachIn(known) >= further) return yield;
@@ -273,7 +255,7 @@ export function* walk(
 
   let nextVerified = 0;
   let nextUnverified = 0;
-  function* followQueue(): Findings<TraceStep> {
+  function* followQueue(): Findings<WalkStep> {
     while (nextUnverified < queue.length) {
       const trust: Trust = nextVerified < queue.length ? 'verified' : 'unverified';
       const id = queue[trust === 'verified' ? nextVerified++ : nextUnverified++]!;

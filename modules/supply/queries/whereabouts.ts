@@ -1,6 +1,6 @@
+import type { Stock, Whereabouts } from '../../../client/api.ts';
 import { assert } from '../../../ledger/types/assert.ts';
 import { decodeTrusted } from '../../../ledger/types/codec.ts';
-import type { MemberId } from '../../../ledger/types/ids.ts';
 import { formatDecimal, isZero } from '../rules/epcis/decimal.ts';
 import { items, outermostPlace } from '../rules/items/item.ts';
 import { custodianOf, type Place, placePath } from '../rules/items/place.ts';
@@ -10,35 +10,16 @@ import { type Reader, uncountedUnder } from '../rules/recall/reader.ts';
 import { segment, thingOfPath, uriOfSegment } from '../rules/state-keys.ts';
 import { segmentsUnder } from './keys.ts';
 
-/** Where something is, for display. In a container, `status` is that of the outermost one, which decides custody. */
-export interface Whereabouts {
-  readonly status: Exclude<Place['type'], 'left'> | 'leftNetwork' | 'unknown';
-  /** The member that is responsible for it: the holder, the shipper, or the one that consumed or decommissioned it. */
-  readonly member: MemberId | null;
-  /**
-   * The receiver of a shipment: a member, or a party outside the network. Null: any member may receive it, or it was
-   * not shipped.
-   */
-  readonly to: string | null;
-  readonly container: string | null;
-}
-
 /** For a thing under an unregistered prefix that was only observed. */
 export const UNKNOWN: Whereabouts = { status: 'unknown', member: null, to: null, container: null };
 
-/** An amount of a lot at one place. */
-export interface StockAnswer extends Whereabouts {
-  /** Null: events moved some there without stating how much, and nobody knows how much is left. */
-  readonly quantity: string | null;
-  readonly unit: string | null;
-}
-
 const statusAt = (type: Place['type']): Whereabouts['status'] => (type === 'left' ? 'leftNetwork' : type);
 
-/** The receiver of what is at a place, see {@link Whereabouts}. */
+/** A member, or a party outside the network. Null: any member may receive it, or it was not shipped. */
 const receiverOf = (place: Place): string | null =>
   place.type === 'transit' ? place.to : place.type === 'left' ? place.party : null;
 
+/** In a container, the status is that of the outermost one, which decides custody. */
 export function whereabouts(reader: Reader, place: Place): Whereabouts {
   const outermost = outermostPlace(reader, place);
   return {
@@ -57,13 +38,11 @@ function whereaboutsOfPath(reader: Reader, path: string, known: Map<string, Wher
     const place = items.get(reader, container)?.place;
     assert(place !== undefined, 'inside a container that is not known');
     if (place.type !== 'inside') return { ...whereabouts(reader, place), container };
-    if (!known.has(place.container)) known.set(place.container, whereabouts(reader, place));
-    return { ...known.get(place.container)!, container };
+    return { ...known.getOrInsertComputed(place.container, () => whereabouts(reader, place)), container };
   }
-  if (type === 'transit')
-    return { status: type, member: second as MemberId, to: first === '*' ? null : first, container: null };
+  if (type === 'transit') return { status: type, member: second!, to: first === '*' ? null : first, container: null };
   const to = type === 'left' && second !== '*' ? uriOfSegment(second!) : null;
-  return { status: statusAt(type), member: first as MemberId, to, container: null };
+  return { status: statusAt(type), member: first, to, container: null };
 }
 
 /**
@@ -79,14 +58,14 @@ const READ_ORDER: readonly Place['type'][] = ['consumed', 'decommissioned', 'hel
 
 /** Where a lot is, and how much of it. */
 export interface LotStock {
-  readonly stock: readonly StockAnswer[];
+  readonly stock: readonly Stock[];
   /** Whether there may be more of the lot elsewhere, mostly in containers. */
   readonly stockIncomplete: boolean;
 }
 
 /** The places to which events moved some of a lot without stating how much. Void events do not count. */
 function uncountedStock(reader: Reader, lot: string, known: Map<string, Whereabouts>): LotStock {
-  const stock: StockAnswer[] = [];
+  const stock: Stock[] = [];
   let remaining = BALANCES_MAX;
   for (const type of READ_ORDER)
     for (const [, rest] of uncountedUnder(reader, `supply/moved/${segment(lot)}/${type}/`)) {
@@ -97,7 +76,7 @@ function uncountedStock(reader: Reader, lot: string, known: Map<string, Whereabo
   // Whoever has received some of the lot is listed already.
   const receivers = new Set(stock.filter(line => line.status === 'held').map(line => line.member));
   return {
-    stock: stock.filter(line => line.status !== 'transit' || !receivers.has(line.to as MemberId)),
+    stock: stock.filter(line => line.status !== 'transit' || !receivers.has(line.to)),
     stockIncomplete: false,
   };
 }
@@ -115,7 +94,7 @@ export function stockOf(reader: Reader, lot: string): LotStock {
 function countedStock(reader: Reader, lot: string, known: Map<string, Whereabouts>): LotStock {
   const prefix = `supply/balance/${segment(lot)}/`;
   const units = [...segmentsUnder(reader, prefix).take(BALANCES_MAX + 1)];
-  const stock: StockAnswer[] = [];
+  const stock: Stock[] = [];
   let remaining = BALANCES_MAX;
   for (const type of READ_ORDER)
     for (const unit of units) {

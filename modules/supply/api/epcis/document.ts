@@ -13,16 +13,12 @@ import type { Reader } from '../../rules/recall/reader.ts';
 import { declarationRecords, eventRecords } from '../../rules/record.ts';
 import type { FoundEvent } from '../event-search.ts';
 
-export { EPCIS_CONTEXT };
-
 /** The prefix of the extension fields that the ledger adds to an event, which only the ledger may use. */
 const PREFIX = 'quorate';
 export const EXTENSIONS = `${PREFIX}=${QUORATE_NAMESPACE}`;
-const [RECORDED_BY, VOID, CLIENT_ID] = ['recordedBy', 'void', 'clientEventID'].map(name => `${PREFIX}:${name}`) as [
-  string,
-  string,
-  string,
-];
+const RECORDED_BY = `${PREFIX}:recordedBy`;
+const VOID = `${PREFIX}:void`;
+const CLIENT_ID = `${PREFIX}:clientEventID`;
 const CONFLICT = `${PREFIX}:conflict`;
 const ADDED_FIELDS = [RECORDED_BY, VOID, CLIENT_ID, CONFLICT, EVENT_IGNORE_FIELDS];
 

@@ -63,7 +63,7 @@ const field = (parameter: string, part: Part, kind: Kind | null, name = paramete
   { part, kind, name },
 ];
 
-/** The fields of the standard, by their names in parameters. Those that are search terms are in `epcis-query.ts`. */
+/** The fields of the standard, by their names in parameters. Those that are search terms are in `query.ts`. */
 export const FIELDS: ReadonlyMap<string, Field> = new Map([
   field('persistentDisposition_unset', part('persistentDisposition'), word(parseDisposition), 'unset'),
   field('quantity', QUANTITY, numeric('optional')),

@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../../ledger/types/support/edit-distance.ts';
 import { encodeCursor, PAGE_ITEMS_MAX, parameterError, parsePeriod } from '../../../../node/module.ts';
+import { EPCIS_CONTEXT } from '../../client/epcis-document.ts';
 import { expandCompact, readContext, type Terms } from '../../rules/epcis/json-ld-context.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';
 import { BUSINESS_TRANSACTION, SOURCE_DESTINATION, wordUri } from '../../rules/epcis/vocabulary.ts';
@@ -23,12 +24,11 @@ import {
   wordParser,
 } from '../event-filters.ts';
 import { type Condition, type EventQuery, type SearchPosition, searchCursor } from '../event-search.ts';
-import { EPCIS_CONTEXT } from './document.ts';
 import { FIELDS, parseFieldFilter } from './field-filters.ts';
 import { parseAttributeFilter, withDescendants } from './master-data-filters.ts';
 
 /** The standard's default for `perPage`. */
-const PER_PAGE_DEFAULT = 30;
+export const PER_PAGE_DEFAULT = 30;
 /** Maximum number of values of all parameters together. The index is read once for each value. */
 const VALUES_MAX = 64;
 /** Maximum number of parameters that compare fields. Each can take almost as long as reading the event. */
@@ -205,6 +205,9 @@ function countIn(params: URLSearchParams, parameter: string, min: 0 | 1, fallbac
     : parameterError(parameter, `${parameter} must be a number of at least ${min}`, 'write a whole number');
 }
 
+export const badPageToken = (): Result<never, Fault> =>
+  parameterError('nextPageToken', 'nextPageToken is not valid', 'take it from the Link header of the previous page');
+
 /** For callers that only check a query. */
 const NO_MASTER_DATA: Reader = { get: () => null, list: () => [], listBack: () => [] };
 
@@ -247,12 +250,7 @@ export function parseQuery(
   const recorded = parsePeriod(param('GE_recordTime'), param('LT_recordTime'), ['GE_recordTime', 'LT_recordTime']);
   if (!recorded.ok) return recorded;
   const after = v.safeParse(searchCursor, param('nextPageToken'));
-  if (!after.success)
-    return parameterError(
-      'nextPageToken',
-      'nextPageToken is not valid',
-      'take it from the Link header of the previous page',
-    );
+  if (!after.success) return badPageToken();
   const sorted = by.value !== 'recordTime' || direction.value !== 'DESC';
   return ok({
     eventQuery: {

@@ -83,7 +83,9 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
     attributes: options.attributes,
     wasConcealed: concealedIn(home),
   };
-  const release = onTerminationSignal(() => output.fault(outcomeUnknown('interrupted while events were being sent')));
+  using listeners = new DisposableStack();
+  const interrupted = outcomeUnknown('interrupted while events were being sent');
+  listeners.defer(onTerminationSignal(() => output.fault(interrupted)));
   // Other commands end with success once their reader has seen enough. This one still has work to do.
   const onOutputLost = () => {
     const fault = outcomeUnknown('the output was closed while events were being sent');
@@ -91,31 +93,27 @@ async function capture(files: readonly string[], options: CaptureOptions, contex
     process.exit(exitCodeOf(fault));
   };
   process.stdout.prependListener('error', onOutputLost);
+  listeners.defer(() => process.stdout.off('error', onOutputLost));
   const [file] = files;
-  try {
-    const { counts, refusedElements } =
-      files.length > 1 || hasLines(file!)
-        ? await captureAll(files, ports, output, reading)
-        : await captureFile(file!, ports, output, reading);
-    const { refused, unknown } = counts;
-    const total = Object.values(counts).reduce((sum, count) => sum + count);
-    if (counts.flagged)
-      output.note(
-        'note: flagged events have moved nothing; quorate supply conflicts lists them until you capture them again without a conflict',
-      );
-    if (unknown > 0)
-      throw new FaultError(outcomeUnknown(`the outcome of ${unknown} of ${total} events is not known yet`));
-    if (refused > 0)
-      throw new FaultError({
-        code: 'EVENTS_REFUSED',
-        message: `${refused} of ${total} events were refused`,
-        hint: 'see the reasons above; the same files can safely be captured again',
-      });
-    if (refusedElements > 0) throw masterDataRefused(refusedElements);
-  } finally {
-    release();
-    process.stdout.off('error', onOutputLost);
-  }
+  const { counts, refusedElements } =
+    files.length > 1 || hasLines(file!)
+      ? await captureAll(files, ports, output, reading)
+      : await captureFile(file!, ports, output, reading);
+  const { refused, unknown } = counts;
+  const total = Object.values(counts).reduce((sum, count) => sum + count);
+  if (counts.flagged)
+    output.note(
+      'note: flagged events have moved nothing; quorate supply conflicts lists them until you capture them again without a conflict',
+    );
+  if (unknown > 0)
+    throw new FaultError(outcomeUnknown(`the outcome of ${unknown} of ${total} events is not known yet`));
+  if (refused > 0)
+    throw new FaultError({
+      code: 'EVENTS_REFUSED',
+      message: `${refused} of ${total} events were refused`,
+      hint: 'see the reasons above; the same files can safely be captured again',
+    });
+  if (refusedElements > 0) throw masterDataRefused(refusedElements);
 }
 
 interface Totals {

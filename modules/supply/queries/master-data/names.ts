@@ -2,6 +2,8 @@
  * The search for names. Each node derives its keys from the state: what a word is, and its lower case, depend on the
  * version of Unicode, and so must not be a rule.
  */
+
+import type { NameMatch, Page } from '../../../../client/api.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';
 import type { MemberId } from '../../../../ledger/types/ids.ts';
@@ -11,7 +13,6 @@ import { issuerOf } from '../../rules/items/registration.ts';
 import { type Description, descriptions, MASTER_DATA_PREFIX } from '../../rules/master-data/describe.ts';
 import { keysUnder, type Reader } from '../../rules/recall/reader.ts';
 import { uriOfSegment } from '../../rules/state-keys.ts';
-import type { Page } from '../keys.ts';
 import { namesIn } from './lookup.ts';
 
 /** Followed by `<word>/<id>/<member>`. */
@@ -54,14 +55,6 @@ export const createNameIndex =
       for (const added of words.flatMap(keysOf)) keys.add(added);
     }
   };
-
-export interface NameMatch {
-  readonly id: string;
-  readonly name: string;
-  readonly member: MemberId;
-  readonly isClaim: boolean;
-  readonly vocabularies: readonly string[];
-}
 
 /** Finds the descriptions with names in which each word of `text` begins a word. */
 export function* findByName(

@@ -4,7 +4,7 @@ import type { Hash, Millis } from '../../../../ledger/types/ids.ts';
 import { containments } from '../items/containers.ts';
 import { DEPTH_MAX } from '../items/contents.ts';
 import { eventRecords, isVoid } from '../record.ts';
-import { segment, type Thing, thingOfPath, uriOfSegment } from '../state-keys.ts';
+import { segment, thingOfPath, uriOfSegment } from '../state-keys.ts';
 import { addPeriod, FOR_EVER, type Period, periodsWithin } from './periods.ts';
 import { keysUnder, type Reader, VISITS_PER_STEP } from './reader.ts';
 
@@ -19,7 +19,13 @@ export interface Containment {
   readonly record: Hash;
 }
 
-function readContainment(reader: Reader, thing: Thing, container: string, record: Hash): Containment | undefined {
+/** `rest` is `<hash>/<thing>` in the family `guest`. In `stay` it is `<container>/<hash>`, after the unit of a lot. */
+function readContainment(reader: Reader, family: Family, uri: string, rest: string): Containment | undefined {
+  const parts = rest.split('/');
+  const isGuest = family === 'guest';
+  const record = parts.at(isGuest ? 0 : -1) as Hash;
+  const container = isGuest ? uri : uriOfSegment(parts.at(-2)!);
+  const thing = thingOfPath((isGuest ? parts.slice(1) : [segment(uri), ...parts.slice(0, -2)]).join('/'));
   const entry = isVoid(reader, record) ? null : containments.get(reader, thing, container, record);
   if (entry === null) return undefined;
   const until = entry.until === null || isVoid(reader, entry.until.record) ? FOR_EVER : entry.until.at;
@@ -48,37 +54,17 @@ export type ContainmentKeys = (
 export const allKeys = (reader: Reader, family: Family, uri: string): Iterable<string> =>
   keysUnder(reader, `supply/${family}/${segment(uri)}/`);
 
-/** The containers that a thing was in. Yields undefined for entries of void events, so that callers can count all work. */
+/**
+ * What was inside a thing (`guest`), or the containers that it was in (`stay`). Yields undefined for entries of void
+ * events, so that callers can count all work.
+ */
 export function* containmentsOf(
   reader: Reader,
+  family: Family,
   uri: string,
-  keys: Iterable<string | undefined> = allKeys(reader, 'stay', uri),
+  keys: Iterable<string | undefined> = allKeys(reader, family, uri),
 ): Generator<Containment | undefined, void> {
-  for (const rest of keys) {
-    if (rest === undefined) {
-      yield;
-      continue;
-    }
-    const parts = rest.split('/');
-    const [container, record] = parts.splice(-2) as [string, Hash];
-    yield readContainment(reader, thingOfPath([segment(uri), ...parts].join('/')), uriOfSegment(container), record);
-  }
-}
-
-/** What was in a container, in the same form as {@link containmentsOf}. */
-export function* containmentsIn(
-  reader: Reader,
-  container: string,
-  keys: Iterable<string | undefined>,
-): Generator<Containment | undefined, void> {
-  for (const rest of keys) {
-    if (rest === undefined) {
-      yield;
-      continue;
-    }
-    const [record, ...path] = rest.split('/') as [Hash, ...string[]];
-    yield readContainment(reader, thingOfPath(path.join('/')), container, record);
-  }
+  for (const rest of keys) yield rest === undefined ? undefined : readContainment(reader, family, uri, rest);
 }
 
 interface WalkOptions {
@@ -103,6 +89,7 @@ export function* walkContainments(
   direction: 'inside' | 'around',
   { keys, counts = () => true, followed }: WalkOptions,
 ): Generator<Containment | undefined, void> {
+  const family = direction === 'inside' ? 'guest' : 'stay';
   let level = start;
   let visited = 0;
   // The bound on the depth also ends a walk through things that were recorded inside each other at the same moment.
@@ -110,11 +97,7 @@ export function* walkContainments(
     const nextLevel = new Map<string, Period[]>();
     for (const [uri, periods] of level) {
       if (++visited % VISITS_PER_STEP === 0) yield;
-      const all =
-        direction === 'inside'
-          ? containmentsIn(reader, uri, keys(reader, 'guest', uri, periods))
-          : containmentsOf(reader, uri, keys(reader, 'stay', uri, periods));
-      for (const containment of all) {
+      for (const containment of containmentsOf(reader, family, uri, keys(reader, family, uri, periods))) {
         yield;
         if (containment === undefined || !counts(containment)) continue;
         const found = direction === 'inside' ? containment.thing : containment.container;

@@ -1,12 +1,13 @@
 /** Random series of events. Accepted events must leave a consistent state; refused ones must change nothing. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { RecallStep } from '../../../../client/api.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import { fromHex } from '../../../../ledger/types/bytes.ts';
 import { decodeTrusted } from '../../../../ledger/types/codec.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { isRecorded } from '../../../../modules/supply/queries/item.ts';
-import { type RecallStep, recall } from '../../../../modules/supply/queries/recall.ts';
+import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { recallsOf } from '../../../../modules/supply/queries/recall-answers.ts';
 import {
   addDecimals,

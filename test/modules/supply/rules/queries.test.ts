@@ -1,4 +1,5 @@
 import { describe, expect, it, test } from 'vitest';
+import type { Page } from '../../../../client/api.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
@@ -6,7 +7,6 @@ import { trace } from '../../../../modules/supply/queries/connected-trace.ts';
 import { eventsOf, heightsOf, resolveEvent } from '../../../../modules/supply/queries/events.ts';
 import { contentsPage, type InboundLine, inbound, inventory } from '../../../../modules/supply/queries/inventory.ts';
 import { isRecorded, itemOf } from '../../../../modules/supply/queries/item.ts';
-import type { Page } from '../../../../modules/supply/queries/keys.ts';
 import { lotsWith } from '../../../../modules/supply/queries/lots.ts';
 import type { Walk } from '../../../../modules/supply/queries/paged-walk.ts';
 import { recall } from '../../../../modules/supply/queries/recall.ts';
