@@ -5,10 +5,9 @@ import { timeIndex } from '../indexes/time-index.ts';
 import { listConflicts } from './conflicts.ts';
 import { guardEarlyAdmissions } from './early-admissions.ts';
 import { serveEpcis } from './epcis/routes.ts';
-import { checkEventIds } from './event-ids.ts';
 import { findEvents } from './find-events.ts';
 import { masterDataMethods } from './master-data.ts';
-import { supplyMethods } from './methods.ts';
+import { checkEventIds, supplyMethods } from './methods.ts';
 import { supplySubjects } from './subjects.ts';
 
 export const supplyApi: ModuleApi = {

@@ -27,8 +27,8 @@ import { findByName } from '../queries/master-data/names.ts';
 import { parentsOf } from '../queries/master-data/parents.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { parsePlace } from './event-filters.ts';
-import { chargeFor, LIST_COST } from './list-cost.ts';
 import { epcText, idText } from './schemas.ts';
+import { chargeFor, LIST_COST } from './things.ts';
 import { WALK_COST } from './walk-pager.ts';
 
 const vocabularies = note(

@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import type { Page } from '../../../client/api.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
+import type { Hash } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import {
   type CallContext,
@@ -10,10 +11,12 @@ import {
   fault,
   findMember,
   formatTimestamp,
+  hashText,
   type Method,
   memberIdText,
   method,
   oneOf,
+  PAGE_ITEMS_MAX,
   type PageRequest,
   pageObject,
   pageParams,
@@ -21,21 +24,19 @@ import {
   type ValueOf,
 } from '../../../node/module.ts';
 import { type ConnectedStep, trace } from '../queries/connected-trace.ts';
-import { eventsOf } from '../queries/events.ts';
+import { eventsOf, eventsUnderId } from '../queries/events.ts';
 import { contentsPage, inbound, inventory } from '../queries/inventory.ts';
-import { type ItemAnswer, itemOf, type LotAnswer } from '../queries/item.ts';
-import { itemsWith, lotsNumbered } from '../queries/label-numbers.ts';
-import { countItems } from '../queries/lot-items.ts';
-import { lotsWith } from '../queries/lots.ts';
+import { countItems, type ItemAnswer, itemOf, type LotAnswer } from '../queries/item.ts';
+import { thingsOfClass } from '../queries/keys.ts';
+import { itemsWith, lotsNumbered, lotsWith } from '../queries/label-numbers.ts';
 import { nearestRecalls } from '../queries/recall-answers.ts';
-import { thingsOfClass } from '../queries/things-of-class.ts';
 import { classUriOf, type Id } from '../rules/epcis/epc-id.ts';
 import { issuerOf } from '../rules/items/registration.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { createLotHistory } from './lot-history.ts';
 import { recallMethods, runLookup } from './recalls.ts';
 import { epcText, eventObject, idText, itemObject, lotObject, stockLine, traceStep } from './schemas.ts';
-import { parseEpc, parseRecordedEpc, presentEvent, stateless } from './things.ts';
+import { chargeFor, LIST_COST, parseEpc, parseRecordedEpc, presentEvent, stateless } from './things.ts';
 import {
   createWalkPager,
   createWalkPorts,
@@ -291,4 +292,35 @@ function* searchByNumber(
   if (limited) return err(limited);
   const { items, next } = yield* search(reader, number, cursor ?? null, limit);
   return ok({ items, next: next && encodeCursor(next) });
+}
+
+export function checkEventIds(reader: Reader): Method {
+  return method({
+    name: 'supply_checkEventIds',
+    summary:
+      'Returns for each of up to 500 `eventIDs` the hashes of the events that a member has captured under it, and ' +
+      'has not taken back. A divided event has several.',
+    cost: LIST_COST,
+    example: { member: 'org0', eventIDs: ['urn:uuid:6f1c2b7e-0d54-4c1a-9a55-3f0e8b1d7c42'] },
+    params: {
+      member: memberIdText,
+      eventIDs: v.pipe(
+        v.array(text('an eventID', /^[!-~]{1,257}$/)),
+        v.maxLength(PAGE_ITEMS_MAX),
+        v.description('a list of at most 500 eventIDs'),
+      ),
+    },
+    result: v.array(v.array(hashText)),
+    errors: ['NOT_FOUND', 'RATE_LIMITED'],
+    work: 'call',
+    *handler({ member, eventIDs }, context) {
+      const found = findMember(reader, member);
+      if (!found.ok) return found;
+      const limited = chargeFor(eventIDs, context);
+      if (limited) return err(limited);
+      const answers: (readonly Hash[])[] = [];
+      for (const eventId of eventIDs) answers.push(yield* eventsUnderId(reader, found.value, eventId));
+      return ok(answers);
+    },
+  });
 }

@@ -1,5 +1,5 @@
 import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
-import { fault, formatTimestamp, refusalFault, type ValueOf } from '../../../node/module.ts';
+import { type CallContext, fault, formatTimestamp, refusalFault, type ValueOf } from '../../../node/module.ts';
 import { parseScannedId } from '../queries/barcode.ts';
 import type { EventAnswer } from '../queries/events.ts';
 import { isRecorded } from '../queries/item.ts';
@@ -63,3 +63,12 @@ export function presentRecord(event: EventAnswer): Omit<ValueOf<typeof eventObje
   const { container: _, ...shown } = presentEvent(event);
   return shown;
 }
+
+const IDS_PER_COST = 25;
+
+/** What a call costs that looks up a list of ids. */
+export const LIST_COST = `1, and 1 for every ${IDS_PER_COST} ids`;
+
+/** Returns RATE_LIMITED if the caller cannot afford it. */
+export const chargeFor = ({ length }: readonly string[], context: CallContext): Fault | null =>
+  length < IDS_PER_COST ? null : context.charge(Math.floor(length / IDS_PER_COST));

@@ -1,6 +1,6 @@
 /** Finds things by what is on their labels, and events by their documents, places and steps. */
 
-import type { Page, PageRequest } from '../../../client/api.ts';
+import type { NameMatch, Page, PageRequest } from '../../../client/api.ts';
 import {
   type ComposedHandler,
   capitalize,
@@ -22,14 +22,14 @@ import {
 } from '../../../explorer/module.ts';
 import type { Fault, Result } from '../../../ledger/types/errors.ts';
 import { lotNumberOf, stripSymbology } from '../queries/barcode.ts';
-import { plainNumber } from '../queries/lots.ts';
+import { plainNumber } from '../queries/label-numbers.ts';
 import { lastPart } from '../queries/search-terms.ts';
 import { CANONICAL_DOMAIN, canonicalUri, digitsOf, parseId } from '../rules/epcis/epc-id.ts';
 import { BIZ_STEP, DISPOSITION } from '../rules/epcis/vocabulary.ts';
-import { nameSearch } from './name-search.ts';
 import { fetchIssuers, issuerOf } from './parts/issuers.ts';
-import { cbvText, documentText, GS1_KEYS, isPlace, itemLabelHtml, parseLabel } from './parts/labels.ts';
-import { type EventFilter, eventsUrl, itemUrl } from './parts/links.ts';
+import { cbvText, documentText, GS1_KEYS, isPlace, itemLabelHtml, itemLabelText, parseLabel } from './parts/labels.ts';
+import { aboutUrl, type EventFilter, eventsUrl, itemUrl } from './parts/links.ts';
+import { nameText } from './parts/master-names.ts';
 import { fetchConcerns, recallMark } from './parts/recalls.ts';
 
 /** `isAll`: whether all products were searched for the number. */
@@ -227,6 +227,43 @@ const LABEL_HINT = 'or enter what is on a label: an EPC, a GS1 Digital Link, or 
 const NUMBER_HINT =
   'compare it with the label or document. For a serial number, scan the barcode, or enter everything printed ' +
   'below it, such as (01)09521003003016(21)3101';
+
+const MATCHES_MAX = 25;
+
+/** With `needsWhole`, finds nothing unless some name is the whole text, so that other kinds of things get their turn. */
+const byName =
+  (needsWhole: boolean): Search =>
+  async (call, text, onGivenUp) => {
+    const answer = await call('supply_findByName', { name: text, limit: MATCHES_MAX });
+    if (!answer.ok) return [];
+    const { items, next } = answer.value;
+    if (next !== null) onGivenUp('names');
+    const isWhole = ({ name }: NameMatch): boolean => name.toLowerCase() === text.toLowerCase();
+    if (needsWhole && !items.some(isWhole)) return [];
+    const rank = (match: NameMatch): number => (match.isClaim ? 2 : isWhole(match) ? 0 : 1);
+    const found = items
+      .toSorted((a, b) => rank(a) - rank(b))
+      .filter((match, i, all) => all.findIndex(({ id }) => id === match.id) === i);
+    return found.map(({ id, name, isClaim }) => ({
+      to: aboutUrl(id),
+      name: nameText({ text: name, isClaim }),
+      about: [
+        itemLabelText(id),
+        next === null ? null : '; there are more such names: enter more words',
+        ' ',
+        isPlace(id) ? null : recallMark(id),
+      ],
+      isPartial: isClaim || next !== null,
+    }));
+  };
+
+/** Finds products, places and parties by their names. After members, which often have a party of the same name. */
+const nameSearch: Searcher = {
+  rank: 55,
+  words: /^(product|name)$/,
+  exact: byName(true),
+  similar: byName(false),
+};
 
 export const SEARCHERS = {
   numbered: { rank: 5, words: /^gtin$/, exact: numbered },

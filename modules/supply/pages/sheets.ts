@@ -28,8 +28,7 @@ import { type Conditions, conditionsOf, type EventSummary, eventTitle } from './
 import { type HistoryEntry, historyOf } from './parts/history.ts';
 import { cbvText, documentText, itemLabelOf, itemLabelText, quantityText, unitText } from './parts/labels.ts';
 import { eventsUrl, type Thing } from './parts/links.ts';
-import { subjectIn } from './parts/recall-subject.ts';
-import { fetchConcerns } from './parts/recalls.ts';
+import { fetchConcerns, subjectIn } from './parts/recalls.ts';
 import { type NameOf, type SheetColumn, spreadsheet } from './parts/spreadsheet.ts';
 import { placeText } from './parts/whereabouts.ts';
 

@@ -8,7 +8,7 @@ import { type Lookups, plainLookups } from '../rules/recall/lookups.ts';
 import { keysUnder, type Reader } from '../rules/recall/reader.ts';
 import { eventRecords } from '../rules/record.ts';
 import { segment } from '../rules/state-keys.ts';
-import { thingsOfClass } from './things-of-class.ts';
+import { thingsOfClass } from './keys.ts';
 import { keysByTime } from './timelines.ts';
 
 /** Beyond this, somebody repeats a recall to keep others from learning of any. */

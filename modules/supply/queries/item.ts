@@ -2,15 +2,18 @@
 
 import type { Whereabouts } from '../../../client/api.ts';
 import type { Hash, Millis } from '../../../ledger/types/ids.ts';
+import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type Alert, alerts } from '../rules/alerts.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import { isLocation } from '../rules/items/containers.ts';
 import { containersAround, itemLot, items, lots, type Origin } from '../rules/items/item.ts';
+import { placePath } from '../rules/items/place.ts';
 import { issuerOf } from '../rules/items/registration.ts';
 import type { Reader } from '../rules/recall/reader.ts';
 import { eventRecords, isVoid } from '../rules/record.ts';
 import { segment } from '../rules/state-keys.ts';
 import { idsOf } from './keys.ts';
+import { itemsOfLots } from './recall-reach.ts';
 import { type LotStock, stockOf, UNKNOWN, whereabouts } from './whereabouts.ts';
 
 export interface ItemAnswer {
@@ -96,3 +99,36 @@ function observedItem(reader: Reader, uri: string): ItemAnswer | null {
  */
 export const isRecorded = (reader: Reader, { uri }: Id): boolean =>
   ['history', 'lot'].some(family => !idsOf(reader, family, uri).next().done);
+
+interface ItemCount extends Whereabouts {
+  readonly count: number;
+}
+
+interface LotItems {
+  /** By who is responsible for them, in whichever container. */
+  readonly items: readonly ItemCount[];
+  readonly itemsIncomplete: boolean;
+}
+
+/** About half a second of work. */
+const ITEMS_MAX = 20_000;
+
+/** Where the items of a lot are. They are not in its stock, which has only amounts without serial numbers. */
+export function* countItems(reader: Reader, lot: string): Coroutine<LotItems> {
+  const counts = new Map<string, ItemCount>();
+  const places = new Map<string, Whereabouts>();
+  const seen = new Set<string>();
+  for (const id of itemsOfLots(reader, [lot])) {
+    yield;
+    if (seen.has(id)) continue;
+    seen.add(id);
+    if (seen.size > ITEMS_MAX) break;
+    const item = items.get(reader, id);
+    // As in the summary of a recall, an item counts for the lot on its label.
+    if (item === null || (item.lot ?? itemLot(reader, id)) !== lot) continue;
+    const where = places.getOrInsertComputed(placePath(item.place), () => whereabouts(reader, item.place));
+    const name = `${where.status} ${where.member} ${where.to}`;
+    counts.set(name, { ...where, container: null, count: (counts.get(name)?.count ?? 0) + 1 });
+  }
+  return { items: [...counts.values()], itemsIncomplete: seen.size > ITEMS_MAX };
+}

@@ -1,3 +1,4 @@
+import { compareText } from '../../../ledger/types/bytes.ts';
 import { classUriOf } from '../rules/epcis/epc-id.ts';
 import { firstIdOf, type Reader } from '../rules/recall/reader.ts';
 import { segment } from '../rules/state-keys.ts';
@@ -48,5 +49,21 @@ export function* idsOf(reader: Reader, family: string, uri: string): Generator<s
   for (const start of ends.map(end => segment(uri) + end)) {
     let id = idAfter(reader, family, start, null);
     for (; id !== null; id = idAfter(reader, family, start, afterAllOf(id))) yield id;
+  }
+}
+
+/** No event needs to name a lot of which there are items. */
+const THING_FAMILIES = ['history', 'lot'];
+
+/** The lots of a class and then its items, each once, in the order of their keys. Begins behind the thing `after`. */
+export function* thingsOfClass(reader: Reader, kind: string, after: string | null = null): Generator<string, void> {
+  // The serial number of an asset or a document follows its class without a separator.
+  const start = segment(kind) + (classUriOf(`${kind}0`) === kind ? '' : '~');
+  for (let last = after ?? kind; ;) {
+    const found = THING_FAMILIES.flatMap(family => idAfter(reader, family, start, afterAllOf(last)) ?? []);
+    const [next] = found.sort((a, b) => compareText(afterAllOf(a), afterAllOf(b)));
+    if (next === undefined) return;
+    yield next;
+    last = next;
   }
 }

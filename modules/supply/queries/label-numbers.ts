@@ -1,10 +1,12 @@
-/** Finds items and lots by their number alone, without the GTIN of their product. */
+/** Finds items and lots by their number alone, or by as much of it as a damaged label shows. */
 
 import type { Page } from '../../../client/api.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { CANONICAL_DOMAIN, canonicalUri } from '../rules/epcis/epc-id.ts';
+import { CANONICAL_DOMAIN, canonicalUri, classUriOf } from '../rules/epcis/epc-id.ts';
 import { isListed, type Reader } from '../rules/recall/reader.ts';
-import { LAST } from './keys.ts';
+import { segment } from '../rules/state-keys.ts';
+import { lotNumberOf } from './barcode.ts';
+import { idAfter, LAST, thingsOfClass } from './keys.ts';
 
 /**
  * Products that are tried for one page. Without this limit, a member could make it take any time by naming new ones.
@@ -39,3 +41,38 @@ export const itemsWith = searchOfProducts('supply/history/01~', '21', (reader, i
 export const lotsNumbered = searchOfProducts('supply/history/01~', '10', (reader, id) =>
   ['history', 'lot'].some(family => isListed(reader, family, id)),
 );
+
+/** Lots that are looked at for one page, at a few microseconds each. */
+const LOTS_READ_MAX = 100_000;
+
+/** Also those that only items or flagged events name. Yields undefined between products. */
+function* allLots(reader: Reader, after: string | null): Generator<string | undefined, void> {
+  let product = after === null ? idAfter(reader, 'history', '01~', null) : after;
+  while (product !== null) {
+    const kind = classUriOf(product);
+    for (const id of thingsOfClass(reader, kind, product === after ? after : null)) {
+      if (lotNumberOf(id) === null) break;
+      yield id;
+    }
+    yield;
+    product = idAfter(reader, 'history', '01~', segment(kind) + LAST);
+  }
+}
+
+/** A number without the capitals and the punctuation that people leave out. */
+export const plainNumber = (number: string): string => number.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
+
+/** The ids of lots whose number contains `part`, in any case and with any punctuation. A page can be short or empty without being the last. */
+export function* lotsWith(reader: Reader, part: string, cursor: string | null, limit: number): Coroutine<Page<string>> {
+  const wanted = plainNumber(part);
+  if (wanted === '') return { items: [], next: null };
+  const items: string[] = [];
+  let lotsRead = 0;
+  for (const lot of allLots(reader, cursor)) {
+    yield;
+    if (lot === undefined) continue;
+    if (plainNumber(lotNumberOf(lot)!).includes(wanted)) items.push(lot);
+    if (items.length === limit || ++lotsRead >= LOTS_READ_MAX) return { items, next: lot };
+  }
+  return { items, next: null };
+}

@@ -16,7 +16,7 @@ import { firstIdOf, isListed, keysUnder, type Reader, uncountedPrefix } from '..
 import { segment, uriOfSegment } from '../rules/state-keys.ts';
 import { groupsUnder, guestsOf, type IdGroup } from './id-groups.ts';
 import { indexLookups } from './index-lookups.ts';
-import { idAfter, idsOf, LOOKUPS_PER_STEP, SKIPPED_PER_STEP } from './keys.ts';
+import { idAfter, idsOf, LOOKUPS_PER_STEP, SKIPPED_PER_STEP, thingsOfClass } from './keys.ts';
 import {
   findRecallReach,
   followRecalls,
@@ -26,7 +26,6 @@ import {
   type ReachedIds,
   type RecallReach,
 } from './recall-reach.ts';
-import { thingsOfClass } from './things-of-class.ts';
 
 export interface RecallCandidates {
   /**

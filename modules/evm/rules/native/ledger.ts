@@ -1,5 +1,8 @@
 import { ANCHORS_READ, DELIVERIES_KEPT, KEYS_LISTED } from '../../../../ledger/rules-version.ts';
-import type { MemberId } from '../../../../ledger/types/ids.ts';
+import { aliases, evmAddressOf } from '../../../../ledger/system/members/alias.ts';
+import { EMPTY, utf8 } from '../../../../ledger/types/bytes.ts';
+import type { Hash, MemberId, Millis } from '../../../../ledger/types/ids.ts';
+import { anchorOf, checkDisclosure } from '../../../collections/rules/disclosure.ts';
 import { amountIn, askedId, askedName, holderIn, wasDeliveredIn } from '../../../supply/rules/answers.ts';
 import { membersRecalling } from '../../../supply/rules/custody/recall-statements.ts';
 import { classUriOf, type Id } from '../../../supply/rules/epcis/epc-id.ts';
@@ -8,8 +11,16 @@ import { heldBy, insideOf, type Place } from '../../../supply/rules/items/place.
 import { isRecalledIn } from '../../../supply/rules/recall/recall-verdict.ts';
 import type { NativeCall, NativeResult, Weigh } from '../port.ts';
 import { memberOf } from '../state.ts';
-import { type Arguments, dispatch, type NativeContext, Reverted, returnText, returnWord } from './abi.ts';
-import { readAnchor, readDisclosed } from './anchors.ts';
+import {
+  type Arguments,
+  dispatch,
+  type NativeContext,
+  Reverted,
+  returnStruct,
+  returnText,
+  returnWord,
+  wordOf,
+} from './abi.ts';
 
 // Each argument is checked as soon as it is read, which decides how a call with two bad ones reverts.
 const idAt = (args: Arguments, position: number): Id => askedId(args.text(position));
@@ -57,4 +68,28 @@ export function callLedger(context: NativeContext, weigh: Weigh, call: NativeCal
     },
     call,
   );
+}
+
+/** Like `block.timestamp`. */
+const secondsOf = (time: Millis): bigint => BigInt(time) / 1_000n;
+
+function readAnchor({ state }: NativeContext, args: Arguments): NativeResult {
+  const at = args.address(0);
+  const id = wordOf(args.number(1)).slice(2) as Hash;
+  const account = aliases.get(state, at);
+  // An account that is not linked yet may have anchored it.
+  if (account === null) throw new Reverted('NOT_LINKED');
+  const anchor = anchorOf(state, account, id);
+  if (anchor === null) return returnStruct([EMPTY, EMPTY, 0n]);
+  return returnStruct([utf8(anchor.collection), utf8(anchor.member), secondsOf(anchor.time)]);
+}
+
+/** It reverts instead of returning a flag, which a contract could forget to look at. */
+function readDisclosed(context: NativeContext, weigh: Weigh, args: Arguments): NativeResult {
+  const checked = checkDisclosure(context, { version: args.bytes(0), body: args.bytes(1) }, weigh);
+  if (checked === null) throw new Reverted('NOT_AN_ANCHORED_VALUE');
+  const { collection, key, account, member, time, value, versionId } = checked;
+  const id = BigInt(`0x${versionId}`);
+  const author = BigInt(evmAddressOf(account));
+  return returnStruct([id, utf8(collection), utf8(key), author, utf8(member), secondsOf(time), value]);
 }

@@ -39,14 +39,12 @@ import { fetchNames, type Names, namedId } from '../master-data/names.ts';
 import { fetchRemarks } from '../remarks.ts';
 import { registerAdmit } from './admit.ts';
 import { registerCapture } from './capture.ts';
-import { registerConceal } from './conceal.ts';
+import { registerConceal, registerDisclose, registerReveal } from './conceal.ts';
 import { registerConflicts } from './conflicts.ts';
 import { registerConvert } from './convert.ts';
-import { registerDisclose } from './disclose.ts';
 import { registerEvents } from './events.ts';
 import { registerMasterData } from './master-data.ts';
 import { registerRetract } from './retract.ts';
-import { registerReveal } from './reveal.ts';
 
 export function registerSupply(program: Command): void {
   const supply = program.command('supply').description('record and query supply-chain events (EPCIS 2.0)');

@@ -1,13 +1,14 @@
 /** Reads master data from a spreadsheet: a row for each id, and a column for each attribute. */
-import { badCsv, halfWidth, isShortenedNumber, readTable } from '../../../../cli/module.ts';
-import { FaultError } from '../../../../ledger/types/errors.ts';
+
+import { badCsv, halfWidth, isShortenedNumber, numberReader, readTable } from '../../../../cli/module.ts';
+import { err, type Fault, FaultError, ok, type Result } from '../../../../ledger/types/errors.ts';
+import { parseTime } from '../../../../ledger/types/timestamp.ts';
 import { supplyHint } from '../../capture/hints.ts';
 import { attributeNamed } from '../../capture/master-data/attributes.ts';
 import { parseScannedId } from '../../queries/barcode.ts';
-import { mergedById, VOCABULARY_TYPES } from '../../queries/master-data/vocabularies.ts';
+import { CBV_ATTRIBUTES, mergedById, VOCABULARY_TYPES } from '../../queries/master-data/vocabularies.ts';
 import { CANONICAL_DOMAIN, type Id } from '../../rules/epcis/epc-id.ts';
 import type { VocabularyElement } from '../../rules/master-data/describe.ts';
-import { cellReader } from './cells.ts';
 
 /** The words of the column `type`, with their vocabulary, and the key that mere digits are, with its length. */
 const TYPES = new Map([
@@ -51,6 +52,63 @@ function idIn(cell: string, type: string, line: number): Id {
 function vocabulariesOf({ ai }: Id, type: string): readonly string[] {
   const known = TYPES.get(type) ?? [...TYPES.values()].find(each => each.ai === ai);
   return known === undefined ? [] : [VOCABULARY_TYPES + known.vocabulary];
+}
+
+/** Returns the value of a cell that is not empty: the same one, however a spreadsheet has saved it. */
+type CellReader = (cell: string) => Result<string, Pick<Fault, 'message' | 'hint'>>;
+
+const SPREADSHEET_ERROR = /^#(?:[A-Z/0]+[!?]|N\/A|#+)$/;
+/** What a spreadsheet makes of a code that it takes for a number. */
+const FORMATTED_NUMBER = /^\d(?:[.,]\d+)?E[+-]\d+$|^\d+[.,]0+$|^\d{1,3}(?:[.,]\d{3})+$/i;
+const UNIT = / ?\p{L}+$/u;
+
+const readText: CellReader = cell => {
+  if (SPREADSHEET_ERROR.test(cell))
+    return err({ message: `${cell} is an error of the spreadsheet`, hint: 'correct the cell, or empty it' });
+  if (/[^\P{Cc}\t\n]/u.test(cell))
+    return err({ message: `${JSON.stringify(cell)} has a control character`, hint: 'remove it' });
+  // Text from web pages has no-break spaces.
+  return ok(cell.normalize('NFC').replace(/[\u00a0\u202f]/g, ' '));
+};
+
+const readCode: CellReader = cell =>
+  FORMATTED_NUMBER.test(cell)
+    ? err({ message: `${cell} is a code that was saved as a number`, hint: 'format the column as text' })
+    : readText(halfWidth(cell));
+
+const readDate: CellReader = cell => {
+  const text = halfWidth(cell);
+  return parseTime(text.includes('T') ? text : `${text}T00:00:00Z`) === null
+    ? err({ message: `${cell} is not a date in the order of year, month and day`, hint: 'write it like 2026-12-31' })
+    : ok(text);
+};
+
+const readDegrees: CellReader = cell => {
+  const text = halfWidth(cell).replace(',', '.');
+  return /^-?\d+(?:\.\d+)?$/.test(text) && Math.abs(Number(text)) <= 180
+    ? ok(text)
+    : err({ message: `${cell} is not a number of degrees`, hint: 'write it like -45.885' });
+};
+
+function weightReader(cells: readonly string[], separator: string): CellReader {
+  const numberIn = (cell: string): string => halfWidth(cell).replace(UNIT, '').trim();
+  const readNumber = numberReader(cells.map(numberIn), separator);
+  return cell => {
+    const number = readNumber(numberIn(cell));
+    if (!number.ok) return number;
+    if (!/^\d+(?:\.\d+)?$/.test(number.value))
+      return err({ message: `${cell} is not a weight`, hint: 'write it like 2.5 or 2.5 KGM' });
+    return ok(`${number.value} ${UNIT.exec(halfWidth(cell))?.[0].trim() ?? ''}`.trimEnd());
+  };
+}
+
+/** `cells` are all of the column, and `separator` is that of the file: both tell which mark begins the decimals. */
+function cellReader(attribute: string, cells: readonly string[], separator: string): CellReader {
+  const name = attribute.startsWith(CBV_ATTRIBUTES) ? attribute.slice(CBV_ATTRIBUTES.length) : '';
+  if (/^(?:drained|gross|net)Weight$/.test(name)) return weightReader(cells, separator);
+  if (/^(?:bestBefore|firstFreeze|harvestEnd|harvestStart|itemExpiration|sellBy)Date$/.test(name)) return readDate;
+  if (name === 'latitude' || name === 'longitude') return readDegrees;
+  return /^(?:postalCode|site|additionalTradeItemI(?:D|dentification))$/.test(name) ? readCode : readText;
 }
 
 /** Throws BAD_CSV, BAD_ID or BAD_CHECK_DIGIT. An empty cell says nothing. */

@@ -1,6 +1,6 @@
 /** Shows whether a thing was recalled. */
 
-import type { EndedRecall, Methods, Page, Recall, StockLine } from '../../../../client/api.ts';
+import type { EndedRecall, Methods, Page, Recall, RecallStep, StockLine } from '../../../../client/api.ts';
 import {
   capitalize,
   detailsLink,
@@ -16,6 +16,7 @@ import {
   pageUrl,
   placeholder,
   placeholdersIn,
+  type Query,
   type RpcCall,
   timeElement,
   warning,
@@ -142,3 +143,10 @@ export async function fetchConcerns(
   }
   return concerns;
 }
+
+/** What the page and the spreadsheet of a recall begin with: a thing, or all that an event recalls. */
+export const subjectIn = ({ id = '', event }: Query): Pick<Methods['supply_recall']['params'], 'epc' | 'event'> =>
+  event === undefined ? { epc: id } : { event };
+
+export const startsIn = (steps: readonly RecallStep[]): readonly RecallStep[] =>
+  steps.filter(({ reason }) => reason === 'bad');

@@ -7,7 +7,7 @@ import { trace } from '../../../../modules/supply/queries/connected-trace.ts';
 import { eventsOf, heightsOf, resolveEvent } from '../../../../modules/supply/queries/events.ts';
 import { contentsPage, type InboundLine, inbound, inventory } from '../../../../modules/supply/queries/inventory.ts';
 import { isRecorded, itemOf } from '../../../../modules/supply/queries/item.ts';
-import { lotsWith } from '../../../../modules/supply/queries/lots.ts';
+import { lotsWith } from '../../../../modules/supply/queries/label-numbers.ts';
 import type { Walk } from '../../../../modules/supply/queries/paged-walk.ts';
 import { recall } from '../../../../modules/supply/queries/recall.ts';
 import { parseId } from '../../../../modules/supply/rules/epcis/epc-id.ts';

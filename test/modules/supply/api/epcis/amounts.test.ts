@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { amountOf, compareAmounts, parseNumber } from '../../../../../modules/supply/api/epcis/amounts.ts';
+import { amountOf, compareAmounts, parseNumber } from '../../../../../modules/supply/api/epcis/event-values.ts';
 
 const amount = (text: string, unit: string, isDifference = false) => amountOf(parseNumber(text)!, unit, isDifference);
 
