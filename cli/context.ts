@@ -3,7 +3,6 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { FinalReceipt } from '../client/api.ts';
-import { findCompletedIn, once } from '../client/idempotency/idempotency.ts';
 import { withoutPassword, withToken } from '../client/rpc/node-url.ts';
 import { type Credentials, checkedToken } from './auth/credentials.ts';
 import { type Nodes, nodesAt } from './ledger/nodes.ts';
@@ -32,7 +31,6 @@ export interface Context extends Nodes {
   readonly credentials: Credentials;
   readonly output: Output;
   readonly modules: Modules;
-  readonly idempotency: { readonly once: typeof once; readonly findCompletedIn: typeof findCompletedIn };
   /** Set by a command that reads a receipt better than its events tell: the fields to show in their place. */
   readonly describeReceipt?: (receipt: FinalReceipt) => Fields;
 }
@@ -64,7 +62,6 @@ export function contextOf(command: Command): Context {
     credentials,
     output,
     modules,
-    idempotency: { once, findCompletedIn },
   };
 }
 

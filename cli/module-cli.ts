@@ -17,7 +17,6 @@ import type { Millis, TransactionId } from '../ledger/types/ids.ts';
 import type { Operation } from '../ledger/types/transaction.ts';
 import type { NodeModules } from '../node/rpc/module-api.ts';
 import type { Examination, ExaminedHome } from './doctor/finding.ts';
-import type { withNames } from './ledger/idempotency.ts';
 import type { Output } from './output/output.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -77,6 +76,8 @@ export interface ModuleCli {
   readonly genesis?: Extension<(options: OptionValues, output: Output) => AmendGenesis | null>;
   /** Adds an option to `simulate`, with which `run` replaces the test of an engine. It returns false if stopped early. */
   readonly simulation?: { option(): Option; run(simulation: Simulation): Promise<boolean> };
+  /** For a gateway: the kinds that its scopes can name besides the operations of the rules. */
+  loadKinds?(): Promise<readonly string[]>;
   /** Begins its checks for `doctor`. */
   examine?(home: ExaminedHome): Promise<Examination>;
 }
@@ -100,7 +101,6 @@ interface Extension<Run> {
 export interface StatementQuery {
   readonly rpc: Rpc;
   readonly options: OptionValues;
-  readonly idempotency: { readonly withNames: typeof withNames };
 }
 
 export interface Simulation {

@@ -1,8 +1,7 @@
 /** The part of module.ts for gateways and agents. Import it only from code that a command loads on demand. */
 
-export { checkSameBlock, checkSameNetwork, Follower } from '../gateways/follower/follower.ts';
+export { checkSameNetwork, Follower } from '../gateways/follower/follower.ts';
 export { CONTENT_TOO_LARGE, NotTaken, postWebhook, WEBHOOK_BACKOFF } from '../gateways/webhook/post.ts';
-export { receiveBody } from '../server/http/request-body.ts';
 export { type Listener, listen } from './auth/listener.ts';
 export { checkHost, loadAuthSettings, openAccess } from './gateway/access.ts';
 export { pinWallet } from './gateway/network.ts';

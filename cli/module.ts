@@ -41,7 +41,7 @@ export {
   withPeriodOptions,
 } from './input/parse.ts';
 export { AMOUNT_OPTION, type ChainInfo, chainInfoFromNode, parseBaseUnits, readGenesis } from './ledger/chain-info.ts';
-export { parseOnceName } from './ledger/idempotency.ts';
+export { parseOnceName, withNames } from './ledger/idempotency.ts';
 export { keepTrying } from './ledger/keep-trying.ts';
 export { fetchNewestItems } from './ledger/newest-items.ts';
 export { type Nodes, nodesAt, roundRobinClients, selectSynced, unlessDown } from './ledger/nodes.ts';

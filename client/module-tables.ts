@@ -113,5 +113,5 @@ export const PLACE = {
 /** The tables of a program's modules: those that are built in, and where to learn of the others. */
 export interface ModuleTables {
   readonly tables: readonly Table[];
-  readonly source: TableSource;
+  readonly source?: TableSource;
 }

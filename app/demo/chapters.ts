@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import { chainInfoFromNode } from '../../cli/ledger/chain-info.ts';
 import { DEMO_EVENTS } from '../../cli/package-paths.ts';
 import { FaultError } from '../../ledger/types/errors.ts';
-import { type CaptureResult, captureDocument, type EventResult } from '../../modules/supply/capture/capture.ts';
+import { captureDocument } from '../../modules/supply/capture/capture.ts';
+import type { CaptureResult, EventResult } from '../../modules/supply/capture/results.ts';
 import type { DemoNetwork } from './network.ts';
 
 interface Chapter {

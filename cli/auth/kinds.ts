@@ -9,14 +9,6 @@ import { isKindScope, type Scope } from '../../server/auth/scopes.ts';
 import type { Context } from '../context.ts';
 import { usageError } from '../fault.ts';
 import { unlessDown } from '../ledger/nodes.ts';
-import type { ModuleCli } from '../module-cli.ts';
-
-export interface GatewayCli extends ModuleCli {
-  /** The kinds that the gateway serves besides the operations of the rules. */
-  loadKinds(): Promise<readonly string[]>;
-}
-
-const isGateway = (cli: ModuleCli): cli is GatewayCli => 'loadKinds' in cli;
 
 const scopesFor = (kinds: readonly string[]): string[] => [
   ...new Set(kinds.flatMap(kind => [`submit:${kind}`, `submit:${moduleNameOf(kind)}.*`])),
@@ -37,7 +29,7 @@ export async function checkKindScopes(scopes: readonly Scope[], context: Context
   const kinds = [...operationsByKind(context.modules.rules).keys()];
   // The gateway takes long to load.
   if (unknownAmong(scopes, scopesFor(kinds)).length === 0) return;
-  for (const gateway of context.modules.clis.filter(isGateway)) kinds.push(...(await gateway.loadKinds()));
+  for (const { loadKinds } of context.modules.clis) if (loadKinds) kinds.push(...(await loadKinds()));
   const builtIn = scopesFor(kinds);
   for (const scope of unknownAmong(scopes, builtIn)) {
     const unknown = `the scope ${scope} names no kind of operation`;

@@ -70,7 +70,7 @@ export function withSendOptions(command: Command): Command {
     .addOption(timeoutOption());
 }
 
-export const onceOption = (_command?: Command): Option =>
+export const onceOption = (): Option =>
   new Option(
     '--once <name>',
     'a name under which this takes effect only once, however often the command is run',

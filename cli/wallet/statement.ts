@@ -219,9 +219,7 @@ async function referencesOf(
   events: readonly ReceiptEvent[],
   options: OptionValues,
 ): Promise<ReadonlyMap<ReceiptEvent, string>> {
-  const found = await Promise.all(
-    modules.clis.map(({ statement }) => statement?.run(events, { rpc, options, idempotency: { withNames } })),
-  );
+  const found = await Promise.all(modules.clis.map(({ statement }) => statement?.run(events, { rpc, options })));
   return new Map(found.flatMap(references => [...(references ?? [])]));
 }
 

@@ -180,7 +180,7 @@ export function checkSameNetwork(what: string, storedId: string, genesisId: stri
 }
 
 /** Throws OTHER_HISTORY unless the node has the block that was read at this height. */
-export function checkSameBlock(height: Height, readId: string, foundId: string | null, anew: string): void {
+function checkSameBlock(height: Height, readId: string, foundId: string | null, anew: string): void {
   if (readId === foundId) return;
   throw new FaultError({
     code: 'OTHER_HISTORY',

@@ -1,9 +1,9 @@
 /** `quorate gateway http`. */
 import type { Command } from 'commander';
-import type { GatewayCli } from '../../cli/auth/kinds.ts';
 import { contextOf } from '../../cli/context.ts';
 import { GENESIS_OPTION } from '../../cli/gateway/genesis-option.ts';
 import { integer } from '../../cli/input/parse.ts';
+import type { ModuleCli } from '../../cli/module-cli.ts';
 import { paragraph } from '../../cli/output/help.ts';
 import { PASSPHRASE_OPTION } from '../../cli/wallet/passphrase.ts';
 import type { ModuleHttp } from './module-http.ts';
@@ -32,7 +32,7 @@ function register(gateway: Command, loadParts: LoadParts): void {
     });
 }
 
-export const httpGatewayCli = (loadParts: LoadParts): GatewayCli => ({
+export const httpGatewayCli = (loadParts: LoadParts): ModuleCli => ({
   name: 'http',
   commands: [{ word: 'gateway', after: 'gateway zookeeper', load: async () => group => register(group, loadParts) }],
   async loadKinds() {

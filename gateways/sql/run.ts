@@ -25,11 +25,7 @@ export interface RunOptions {
 
 const TO_HINT = 'give sqlite:FILE, or postgres://USER@HOST:PORT/DATABASE';
 
-export async function runExport(
-  options: RunOptions,
-  context: Context,
-  { tables, source }: ModuleTables,
-): Promise<void> {
+export async function runExport(options: RunOptions, context: Context, tables: ModuleTables): Promise<void> {
   const { follow = false } = options;
   const target = await targetOf(options);
   const genesis = genesisOf(options, context.home);
@@ -40,7 +36,7 @@ export async function runExport(
 
   // Closing the database also leaves SQLite's in one file.
   const done = await abortOnTerminationSignal(signal =>
-    exportLedger({ rpc, target, genesis, tables, source, follow, signal, onProgress, onRetry }),
+    exportLedger({ rpc, target, genesis, ...tables, follow, signal, onProgress, onRetry }),
   );
   const added = `${done.transactions} transaction${done.transactions === 1 ? '' : 's'} added`;
   output.answer({ to, ...done }, () => `${printable(to)} has the ledger up to block ${done.height}; ${added}`);

@@ -14,6 +14,7 @@ import {
   usageError,
 } from '../../../cli/module.ts';
 import type { FinalReceipt } from '../../../client/api.ts';
+import { once } from '../../../client/idempotency/idempotency.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';
@@ -40,7 +41,7 @@ export const withPayment = (command: Command): Command =>
     .option('--to <address>', 'pay this account in the transaction of the anchor, which all members see')
     .option('--amount <amount>', 'with --to: such as 12.50')
     .option('--token <symbol>', 'with --to: such as QRT')
-    .addOption(onceOption(command))
+    .addOption(onceOption())
     .addOption(timeoutOption());
 
 /** Call it before the write, so that a wrong payment stops that. */
@@ -88,7 +89,7 @@ export async function anchorVersion(
   const { address: sender } = wallet;
   const anchoring = (version: Hash): Operation[] => [operationOf(anchor, { name, version }), ...payment];
   const wanted = anchoring(typeof subject === 'string' ? subject : await standIn(wallet, subject));
-  const named = options.once === undefined ? [] : [context.idempotency.once(sender, options.once, wanted)];
+  const named = options.once === undefined ? [] : [once(sender, options.once, wanted)];
   let written: { readonly version: Hash } | undefined;
   async function sign(): Promise<IdentifiedTransaction> {
     written = await write();

@@ -7,6 +7,7 @@ import {
   type Nodes,
   type ProvableEntry,
   type StatementQuery,
+  withNames,
 } from '../../../cli/module.ts';
 import type { ReceiptEvent } from '../../../client/api.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
@@ -108,7 +109,7 @@ function eventText({ kind, attributes }: ReceiptEvent, sign: number): string | u
  */
 async function namesOfDeals(
   events: readonly ReceiptEvent[],
-  { rpc, options, idempotency }: StatementQuery,
+  { rpc, options }: StatementQuery,
 ): Promise<ReadonlyMap<ReceiptEvent, string>> {
   const others: readonly Nodes[] = options.other ?? [];
   const eventsByDeal = Map.groupBy(events, ({ attributes }) => attributes.deal);
@@ -117,7 +118,7 @@ async function namesOfDeals(
   for (const ledger of [rpc, ...others.map(nodes => nodes.rpc)]) {
     const openings = await ledger.callMany('tx_get', params);
     for (const [i, opening] of openings.entries()) {
-      const named = idempotency.withNames(valueIfAny(opening)?.receipt?.events ?? []);
+      const named = withNames(valueIfAny(opening)?.receipt?.events ?? []);
       const name = named.find(([{ kind }]) => kind === 'deals.opened')?.[1];
       if (name) for (const event of eventsByDeal.get(params[i]!.id)!) names.set(event, name);
     }

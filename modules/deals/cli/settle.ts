@@ -24,6 +24,7 @@ import {
   validForOption,
 } from '../../../cli/module.ts';
 import type { DealPayment } from '../../../client/api.ts';
+import { findCompletedIn, once } from '../../../client/idempotency/idempotency.ts';
 import { lookUpAll } from '../../../client/reading/lookups.ts';
 import { isTransient } from '../../../client/rpc/node-faults.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
@@ -81,7 +82,7 @@ export function registerSettling(deal: Command): void {
   withSettleOptions(deal.command('accept <id>').description('make your payment, and settle the deal if possible'))
     .option('--give <sum>', 'what the wallet has agreed to give, such as "30 EUR"', parseAgreed)
     .option('--for <sum>', 'what it has agreed to get, such as "100 QRT", or nothing', parseAgreed)
-    .addOption(onceOption(deal))
+    .addOption(onceOption())
     .option(...OFFLINE_OPTION)
     .addOption(validForOption())
     .addHelpText(
@@ -243,12 +244,12 @@ const acceptanceOf = (deal: TransactionId): readonly Operation[] => [
 /** The operation that records the name on a ledger; none if it is recorded there. Throws NAME_TAKEN. */
 async function namingOn(
   ledger: Rpc,
-  { context, deal }: DealSession,
+  { deal }: DealSession,
   sender: Address,
   name: string,
 ): Promise<Operation[]> {
-  const operations = [context.idempotency.once(sender, name, acceptanceOf(deal))];
-  const done = unwrap(await context.idempotency.findCompletedIn(ledger, { sender, operations }));
+  const operations = [once(sender, name, acceptanceOf(deal))];
+  const done = unwrap(await findCompletedIn(ledger, { sender, operations }));
   return done.length > 0 ? [] : operations;
 }
 

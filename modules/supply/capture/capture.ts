@@ -30,7 +30,6 @@ import { accepted, type CaptureResult, countsOf, type EventResult, failed, type 
 import { shipmentWarnings } from './shipment-warnings.ts';
 import { createUnitExplainer, mistakenUnitIn } from './unit-checks.ts';
 
-export { type CaptureResult, captureAlertText, countsOf, type EventResult, type Outcome } from './results.ts';
 export type { CapturePorts };
 
 /** How many documents to capture together. With more, the first would wait longer for the last. */

@@ -1,11 +1,11 @@
 /** Receives a document, checks it, and puts it into the queue in the form in which it is captured. */
 
 import { faultOf } from '../../../cli/module.ts';
-import { receiveBody } from '../../../cli/module-server.ts';
 import { normaliseUtf8 } from '../../../client/text/decode-text.ts';
 import { type Bytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
 import { parseJson, writeJson } from '../../../ledger/types/json.ts';
+import { receiveBody } from '../../../server/http/request-body.ts';
 import type { Conceal } from '../capture/disclosures.ts';
 import { convertXml } from '../capture/documents/epcis-xml.ts';
 import { inlineContexts, type LocalContexts } from '../capture/documents/local-contexts.ts';

@@ -9,7 +9,8 @@ import { PROGRAM } from '../../unit/cli/run.ts';
 
 const root = join(temporaryDirectory(), 'a folder');
 beforeAll(() => {
-  for (const each of ['app/main.ts', 'program/main.js', 'ledger/types/ids.ts', 'package.json', 'cli/quorate.js']) write(each, 10);
+  for (const each of ['app/main.ts', 'program/main.js', 'ledger/types/ids.ts', 'package.json', 'cli/quorate.js'])
+    write(each, 10);
   age('program/main.js', 15);
   copyFileSync(PROGRAM, join(root, 'cli/quorate.js'));
   age('cli/quorate.js', 10);

@@ -2,6 +2,7 @@
  * The members of the cluster: the gateways of this member for this namespace. Clients replace their endpoints with that
  * list, so it is complete or refused. Gateways find each other in the key-value store, which takes no revision of theirs.
  */
+
 import { hostname } from 'node:os';
 import { status } from '@grpc/grpc-js';
 import * as v from 'valibot';
@@ -10,10 +11,11 @@ import { isLoopback } from '../../../../cli/module.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
+import { remove } from '../../../../ledger/system/kv/delete.ts';
+import { put } from '../../../../ledger/system/kv/put.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
-import { put, remove } from '../../../kv/client/index.ts';
 import type { Backend } from '../namespace/gateway.ts';
 import { EtcdError } from './errors.ts';
 

@@ -18,20 +18,13 @@ import {
 } from '../../../../cli/module.ts';
 import { wordsOf } from '../../../../client/text/enum-words.ts';
 import { type Fault, FaultError } from '../../../../ledger/types/errors.ts';
-import {
-  type CapturePorts,
-  type CaptureResult,
-  captureAlertText,
-  captureDocument,
-  captureDocuments,
-  countsOf,
-  type Outcome,
-} from '../../capture/capture.ts';
+import { type CapturePorts, captureDocument, captureDocuments } from '../../capture/capture.ts';
 import { concealedIn } from '../../capture/disclosures.ts';
 import { readLocalContexts } from '../../capture/documents/local-contexts.ts';
 import type { ReadOptions } from '../../capture/documents/read-document.ts';
 import { type MasterDataResult, masterDataRefused, masterDataText } from '../../capture/master-data/record.ts';
 import { attributesOption, checkCanFlag, contextOption, onConflictOption } from '../../capture/options.ts';
+import { type CaptureResult, captureAlertText, countsOf, type Outcome } from '../../capture/results.ts';
 import { documentsIn, hasLines } from '../document-files.ts';
 
 interface CaptureOptions extends PassphraseOptions {

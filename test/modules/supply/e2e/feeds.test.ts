@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { SupplyConflict } from '../../../../client/api.ts';
-import type { CaptureResult } from '../../../../modules/supply/capture/capture.ts';
+import type { CaptureResult } from '../../../../modules/supply/capture/results.ts';
 import { startUserNetwork, type UserNetwork } from '../../../e2e/command-line.ts';
 import { SHARED_FOLDER, VECTORS } from '../../../support/shared-vectors.ts';
 import { runCli } from '../../../unit/cli/run.ts';

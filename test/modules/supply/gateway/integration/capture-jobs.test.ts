@@ -8,7 +8,7 @@ import { outputTo } from '../../../../../cli/output/output.ts';
 import { utf8 } from '../../../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../../../ledger/types/ids.ts';
-import type { CaptureResult, EventResult } from '../../../../../modules/supply/capture/capture.ts';
+import type { CaptureResult, EventResult } from '../../../../../modules/supply/capture/results.ts';
 import { parseDocument } from '../../../../../modules/supply/client/epcis.ts';
 import { lockFolder, openAcceptedDocuments } from '../../../../../modules/supply/gateway/accepted-documents.ts';
 import { CaptureJobs, DocumentRefused, type JobPorts } from '../../../../../modules/supply/gateway/capture-jobs.ts';

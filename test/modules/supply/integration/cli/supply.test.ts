@@ -20,12 +20,9 @@ import { walletFromSecret } from '../../../../../client/wallet/wallet.ts';
 import { ROLES } from '../../../../../ledger/module/operation.ts';
 import { type Bytes, fromUtf8, toHex, utf8 } from '../../../../../ledger/types/bytes.ts';
 import { err, FaultError, unwrap } from '../../../../../ledger/types/errors.ts';
-import {
-  type CaptureResult,
-  captureAlertText,
-  captureDocuments,
-} from '../../../../../modules/supply/capture/capture.ts';
+import { captureDocuments } from '../../../../../modules/supply/capture/capture.ts';
 import { createConcealer, findDisclosures } from '../../../../../modules/supply/capture/disclosures.ts';
+import { type CaptureResult, captureAlertText } from '../../../../../modules/supply/capture/results.ts';
 import { parseStock } from '../../../../../modules/supply/cli/commands/admit.ts';
 import {
   otherLotText,
