@@ -24,12 +24,7 @@ export {
   signOperations,
   validUntilOf,
 } from '../client/transactions/transaction.ts';
-export {
-  fromBase64,
-  parseTransactionFile,
-  toBase64,
-  transactionFile,
-} from '../client/transactions/transaction-file.ts';
+export { parseTransactionFile, toBase64, transactionFile } from '../client/transactions/transaction-file.ts';
 export { randomBytes } from '../client/wallet/entropy.ts';
 export { addHardwareSignature, bytesToSign, ecdsaPublicKey } from '../client/wallet/hardware-key.ts';
 export { decryptKeys, encryptKeys } from '../client/wallet/key-file.ts';
@@ -39,6 +34,7 @@ export type { ExternalKey, Signatory } from '../client/wallet/signing-key.ts';
 export { type Wallet, walletFromMnemonic } from '../client/wallet/wallet.ts';
 export { accountAddress, parsePublicKey, publicKeyText } from '../ledger/crypto/keys.ts';
 export { parseGenesis } from '../ledger/genesis/file.ts';
+export { fromBase64 } from '../ledger/module/json.ts';
 export { verifyProof } from '../ledger/proof/proof.ts';
 export { type TrustedGenesis, trustedGenesis } from '../ledger/proof/trusted-genesis.ts';
 export { type Address, isAddress } from '../ledger/types/address.ts';

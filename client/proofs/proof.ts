@@ -1,5 +1,6 @@
 /** Verifies proofs offline, for programs that act on the result. Every failure comes with a reason and a hint. */
 
+import { fromBase64 } from '../../ledger/module/json.ts';
 import { type ProofOptions, verifyProof } from '../../ledger/proof/proof.ts';
 import type { TrustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import type { ProofError, VerifiedProof } from '../../ledger/proof/verdict.ts';
@@ -7,7 +8,6 @@ import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import type { ModuleClients } from '../module.ts';
 import { outcomeReader } from '../transactions/outcome.ts';
 import { refusalText } from '../transactions/refusals.ts';
-import { fromBase64 } from '../transactions/transaction-file.ts';
 
 export type VerifiedTransaction = VerifiedProof & { readonly claim: { readonly type: 'transaction' } };
 

@@ -2,7 +2,9 @@
  * Files that carry signed transactions between machines. They are JSON that people can read, but only the field `tx`
  * counts: the canonical encoding in base64. That base64 text alone is accepted as well.
  */
+
 import { identify } from '../../ledger/crypto/ids.ts';
+import { fromBase64 } from '../../ledger/module/json.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { decode } from '../../ledger/types/codec.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
@@ -25,17 +27,6 @@ const FILE_LENGTH_MAX = 2 * TRANSACTION_BYTES_MAX;
 
 /** Encodes bytes as base64 with padding. */
 export const toBase64 = (bytes: Bytes): string => bytes.toBase64();
-
-/** Decodes base64. Returns null if `text` is not exactly what {@link toBase64} would write. */
-export function fromBase64(text: string): Bytes | null {
-  try {
-    const bytes = Uint8Array.fromBase64(text, { lastChunkHandling: 'strict' });
-    // Even in strict mode, the decoder skips white space.
-    return text.length === 4 * Math.ceil(bytes.length / 3) ? bytes : null;
-  } catch {
-    return null;
-  }
-}
 
 /**
  * Decodes base64 from the response of a node. Throws a {@link FaultError} with the code BAD_ANSWER if it is invalid.

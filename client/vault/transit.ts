@@ -1,12 +1,13 @@
 /** Ed25519 keys in the transit engine of a vault, which signs with them and never gives them out, and their wallets. */
 import { verify } from '#crypto';
 import { accountAddress, parsePublicKey, publicKeyText } from '../../ledger/crypto/keys.ts';
+import { fromBase64 } from '../../ledger/module/json.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { type Bytes, toHex } from '../../ledger/types/bytes.ts';
 import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
 import type { PublicKey } from '../../ledger/types/ids.ts';
 import { objectOf } from '../rpc/untrusted-json.ts';
-import { fromBase64, toBase64 } from '../transactions/transaction-file.ts';
+import { toBase64 } from '../transactions/transaction-file.ts';
 import { formatVaultKeyFile, parseKeyFile } from '../wallet/key-file.ts';
 import type { ExternalKey, Signatory, Waiting } from '../wallet/signing-key.ts';
 import {

@@ -1,9 +1,10 @@
 /** Consents to move an account to another member, as base64 text that people can pass on. */
 
+import { fromBase64 } from '../../ledger/module/json.ts';
 import { type Consent, consent, consentPayload, type Move } from '../../ledger/system/members/consent.ts';
 import { decode, encode } from '../../ledger/types/codec.ts';
 import type { ChainId } from '../../ledger/types/ids.ts';
-import { fromBase64, toBase64 } from '../transactions/transaction-file.ts';
+import { toBase64 } from '../transactions/transaction-file.ts';
 import { publicKeyFor, type Signed, type SigningKey, withSignatureOf } from './signing-key.ts';
 
 /** Signs the consent of one key to a move. Valid until `move.until`, on the network `chainId` alone. */

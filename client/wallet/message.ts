@@ -6,6 +6,7 @@
 
 import { verify } from '#crypto';
 import { accountAddress } from '../../ledger/crypto/keys.ts';
+import { fromBase64 } from '../../ledger/module/json.ts';
 import type { Address } from '../../ledger/types/address.ts';
 import { type Bytes, concatBytes } from '../../ledger/types/bytes.ts';
 import { decode, encode, fixed, struct, text } from '../../ledger/types/codec.ts';
@@ -13,7 +14,7 @@ import type { Tag } from '../../ledger/types/domain-tags.ts';
 import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
 import { type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { type KeySignature, SIGNATURE_BYTES } from '../../ledger/types/transaction.ts';
-import { fromBase64, toBase64 } from '../transactions/transaction-file.ts';
+import { toBase64 } from '../transactions/transaction-file.ts';
 import { publicKeyFor, type Signed, type SigningKey, withSignatureOf } from './signing-key.ts';
 
 const TAG = encode(text(64), 'quorate/message/1' satisfies Tag);

@@ -1,8 +1,16 @@
 /**
  * The {@link Crypto} port on libsodium and OpenSSL, which nodes use, with the WebAssembly of `simd/` for trees and
- * for batches of signatures. Where libsodium does not load, ed25519 is that of `portable.ts`.
+ * for batches of signatures. Where libsodium does not load, OpenSSL signs with ed25519, and `portable.ts` verifies.
  */
-import { createHash, createPublicKey, hash, type KeyObject, verify as opensslVerify } from 'node:crypto';
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  hash,
+  type KeyObject,
+  sign as opensslSign,
+  verify as opensslVerify,
+} from 'node:crypto';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { type Bytes, compareBytes, concatBytes, fromHex, toHex, writeHex } from '../types/bytes.ts';
 import { HASH_LENGTH, type Hash, isPublicKey, type PublicKey } from '../types/ids.ts';
@@ -187,20 +195,33 @@ function pairOf(sodium: Sodium, key: SecretKey): KeyPair {
   return pair;
 }
 
+/** PrivateKeyInfo (RFC 8410) of an ed25519 key, up to its seed. */
+const PKCS8_PREFIX = fromHex('302e020100300506032b657004220420')!;
+const opensslKeys = new WeakMap<SecretKey, KeyObject>();
+
+export const opensslKeyOf = (key: SecretKey): KeyObject =>
+  opensslKeys.getOrInsertComputed(key, ({ secret }) =>
+    createPrivateKey({ key: view(concatBytes(PKCS8_PREFIX, secret)), format: 'der', type: 'pkcs8' }),
+  );
+
 /**
  * ECDSA keys sign with the portable adapter, because OpenSSL does not offer RFC 6979 here. Nodes sign their own votes
  * with ed25519.
  */
 export function sign(key: SecretKey, message: Bytes): Bytes {
+  if (key.type !== 'ed25519') return portable.sign(key, message);
   const sodium = loadSodium().loaded;
-  if (key.type !== 'ed25519' || sodium === null) return portable.sign(key, message);
+  if (sodium === null) return new Uint8Array(opensslSign(null, message, opensslKeyOf(key)));
   const signature = new Uint8Array(SIGNATURE_BYTES);
   sodium.crypto_sign_detached(view(signature), view(message), pairOf(sodium, key).secretKey);
   return signature;
 }
 
+/** Each signature of a transaction names its key, and deriving that in JavaScript takes longer than signing. */
+const portableKeys = new WeakMap<SecretKey, PublicKey>();
+
 export function publicKeyOf(key: SecretKey): PublicKey {
   const sodium = loadSodium().loaded;
-  if (key.type !== 'ed25519' || sodium === null) return portable.publicKeyOf(key);
+  if (key.type !== 'ed25519' || sodium === null) return portableKeys.getOrInsertComputed(key, portable.publicKeyOf);
   return `${KEY_TYPE_BYTES.ed25519}${toHex(pairOf(sodium, key).publicKey)}` as PublicKey;
 }

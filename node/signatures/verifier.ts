@@ -261,8 +261,6 @@ export interface Verifier {
 }
 
 export interface VerifierOptions {
-  /** For benchmarks: accepts all signatures of clients. Votes are still verified. */
-  readonly uncheckedTransactions?: boolean;
   /**
    * Verifies everything but votes; null verifies everything on this thread. The pool's owner has to stop it, after the
    * verifier.
@@ -273,7 +271,7 @@ export interface VerifierOptions {
 }
 
 export function createVerifier(options: VerifierOptions = {}): Verifier {
-  const { uncheckedTransactions = false, pool = null, verifyEach = checkClaims } = options;
+  const { pool = null, verifyEach = checkClaims } = options;
   const queues = { vote: new JobQueue(), proposal: new JobQueue(), peer: new JobQueue(), client: new JobQueue() };
   const { vote, proposal, peer, client } = queues;
   /** From most to least urgent. */
@@ -353,7 +351,6 @@ export function createVerifier(options: VerifierOptions = {}): Verifier {
   return {
     shares: { vote: vote.shares, proposal: proposal.shares, peer: peer.shares, client: client.shares },
     verify(claims, priority, caller = null) {
-      if (uncheckedTransactions && priority !== 'vote') return Promise.resolve(stopped ? null : claims.map(() => true));
       return check(claims, priority, caller) as Promise<readonly SignatureVerdict[] | null>;
     },
     async recover(signature, caller) {

@@ -3,11 +3,12 @@
  * `auth/revoked/` an empty file for each token that has been ended, also those of a provider.
  */
 
-import { createPrivateKey, createPublicKey, hash, type KeyObject, randomUUID } from 'node:crypto';
+import { createPublicKey, hash, type KeyObject, randomUUID } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compactVerify } from 'jose/jws/compact/verify';
 import { SignJWT } from 'jose/jwt/sign';
+import { opensslKeyOf } from '../../ledger/crypto/native.ts';
 import type { Millis } from '../../ledger/types/ids.ts';
 import { loadKey } from '../key-file.ts';
 import type { Scope } from './scopes.ts';
@@ -20,14 +21,8 @@ export const authKeyPath = (home: string): string => join(home, 'keys', 'auth.ke
 export const issuedDirectory = (home: string): string => join(home, 'auth', 'issued');
 export const revokedDirectory = (home: string): string => join(home, 'auth', 'revoked');
 
-/** What an ed25519 seed follows in PKCS #8 (RFC 8410, section 7). */
-const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
-
 /** Throws the faults of `loadKey`. */
-export function loadAuthKey(home: string): KeyObject {
-  const key = Buffer.concat([PKCS8_PREFIX, loadKey(authKeyPath(home)).secret]);
-  return createPrivateKey({ key, format: 'der', type: 'pkcs8' });
-}
+export const loadAuthKey = (home: string): KeyObject => opensslKeyOf(loadKey(authKeyPath(home)));
 
 /** Names a token without giving it away. It leaves out the signature, of which a token can have several valid forms. */
 export const tokenId = (token: string): string => hash('sha256', token.slice(0, token.lastIndexOf('.'))).slice(0, 24);

@@ -5,11 +5,11 @@
 import { describe, expect, it } from 'vitest';
 import { verify } from '#crypto';
 import { pause } from '../../client/rpc/timer.ts';
-import { fromBase64 } from '../../client/transactions/transaction-file.ts';
 import { randomBytes } from '../../client/wallet/entropy.ts';
 import { TAGS } from '../../consensus/bft/messages.ts';
 import { leaderOf } from '../../consensus/pbft/leader.ts';
 import { blockId } from '../../ledger/crypto/ids.ts';
+import { fromBase64 } from '../../ledger/module/json.ts';
 import type { Block } from '../../ledger/types/block.ts';
 import type { BlockId, NodeId } from '../../ledger/types/ids.ts';
 import { verifyEvidence } from '../support/evidence.ts';

@@ -20,7 +20,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { readiness } from '../../cli/network/readiness.ts';
-import { fromBase64 } from '../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../ledger/module/json.ts';
 import { markUnused } from '../../node/home/key-use.ts';
 import { validatorKeyPath } from '../../node/home/keys.ts';
 import { loadKey } from '../../server/key-file.ts';

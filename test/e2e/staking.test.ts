@@ -11,9 +11,9 @@ import {
   signTransaction,
   VALID_MS,
 } from '../../client/transactions/transaction.ts';
-import { fromBase64 } from '../../client/transactions/transaction-file.ts';
 import { leaderOf } from '../../consensus/pos/leader.ts';
 import { parsePublicKey } from '../../ledger/crypto/keys.ts';
+import { fromBase64 } from '../../ledger/module/json.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { addNode } from '../../ledger/system/members/add-node.ts';

@@ -75,8 +75,8 @@ const isOverBudget = (error: unknown): boolean =>
   error instanceof FaultError && (error.data.lastError ?? error.code) === 'OVER_BUDGET';
 
 /**
- * The reserve of the budget covers a vote, but not the transaction that records its refusal. The status is not 429:
- * clients repeat that by themselves, which would use up the reserve.
+ * Beyond its budget, a member has a reserve for emergencies. That covers a vote, but not the transaction that records
+ * the vote's refusal. The status is not 429: clients repeat that by themselves, which would use up the reserve.
  */
 function refusedForNow(receipt: FinalReceipt): Problem {
   const { code, concerns } = receipt;

@@ -1,6 +1,6 @@
 /** Lists and watches a collection. */
 import { pause } from '../../../client/rpc/timer.ts';
-import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import { compareText, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';

@@ -1,7 +1,8 @@
 /** The proof of a version: the version with its body, and a proof of the ledger that its author has anchored it. */
 import { verifyBundle } from '../../../client/proofs/proof.ts';
 import { objectOf } from '../../../client/rpc/untrusted-json.ts';
-import { fromBase64, toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import type { TrustedGenesis } from '../../../ledger/proof/trusted-genesis.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';

@@ -1,7 +1,8 @@
 /** Sends versions to a node, and checks those that it returns. */
 
 import type { PrivateVersion } from '../../../client/api.ts';
-import { fromBase64, toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { type Bytes, concatBytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode, encode } from '../../../ledger/types/codec.ts';

@@ -12,7 +12,7 @@ import {
 import type { ReceiptEvent } from '../../../client/api.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
 import type { Rpc } from '../../../client/rpc/rpc.ts';
-import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { isHash, type TransactionId } from '../../../ledger/types/ids.ts';

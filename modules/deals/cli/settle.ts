@@ -242,12 +242,7 @@ const acceptanceOf = (deal: TransactionId): readonly Operation[] => [
 ];
 
 /** The operation that records the name on a ledger; none if it is recorded there. Throws NAME_TAKEN. */
-async function namingOn(
-  ledger: Rpc,
-  { deal }: DealSession,
-  sender: Address,
-  name: string,
-): Promise<Operation[]> {
+async function namingOn(ledger: Rpc, { deal }: DealSession, sender: Address, name: string): Promise<Operation[]> {
   const operations = [once(sender, name, acceptanceOf(deal))];
   const done = unwrap(await findCompletedIn(ledger, { sender, operations }));
   return done.length > 0 ? [] : operations;

@@ -2,7 +2,7 @@
 
 import { machine } from '#evm';
 import type { TransactionJson } from '../../../client/api.ts';
-import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import { hexOf, ZERO_ADDRESS } from '../rules/addresses.ts';
 import type { Hex } from '../rules/port.ts';
 

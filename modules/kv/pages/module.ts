@@ -1,5 +1,4 @@
 import { decodeName, encodeName, NAME_LENGTH_MAX } from '../../../client/idempotency/name.ts';
-import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
 import {
   described,
   exactDuration,
@@ -17,6 +16,7 @@ import {
   renderResult,
   type Search,
 } from '../../../explorer/module.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import { idempotencyKey, isIdempotencyEntry, parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
 import { type Condition, isKey, TTL_MS_MAX } from '../../../ledger/system/kv/key-value.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { Fields, ModuleCli, ReadPart } from '../../../cli/module.ts';
-import { fromBase64 } from '../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import type { VerifiedProof } from '../../../ledger/proof/verdict.ts';
 import { utf8 } from '../../../ledger/types/bytes.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';

@@ -12,9 +12,10 @@ import {
   signOperations,
   signTransaction,
 } from '../../../client/transactions/transaction.ts';
-import { fromBase64, toBase64, transactionFile } from '../../../client/transactions/transaction-file.ts';
+import { toBase64, transactionFile } from '../../../client/transactions/transaction-file.ts';
 import type { SecretKey } from '../../../ledger/crypto/port.ts';
 import { genesisId } from '../../../ledger/genesis/genesis.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import { put } from '../../../ledger/system/kv/put.ts';
 import { tokens } from '../../../ledger/system/tokens/token.ts';
 import { transfer } from '../../../ledger/system/tokens/transfer.ts';

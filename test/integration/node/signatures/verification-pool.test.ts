@@ -179,12 +179,6 @@ describe('signatures for verification threads', () => {
     await Promise.all(all);
     expect(order).toEqual(['proposal', 'peer', 'client']);
   });
-
-  it('are accepted unchecked with uncheckedTransactions, except votes', async () => {
-    const verifier = createVerifier({ pool, uncheckedTransactions: true });
-    expect(await verifier.verify([KINDS.forged('a')], 'client')).toEqual([true]);
-    expect(await verifier.verify([KINDS.forged('a')], 'vote')).toEqual([false]);
-  });
 });
 
 /** A thread that reports that it is ready, and runs `then` on the first batch. */

@@ -9,7 +9,7 @@ import type { Consistency } from '../../../../client/rpc/consistency.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
 import { submitUntilFinal } from '../../../../client/transactions/submit.ts';
 import { createTransactionBody, signTransaction, VALID_MS } from '../../../../client/transactions/transaction.ts';
-import { fromBase64 } from '../../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../../ledger/module/json.ts';
 import { fromUtf8 } from '../../../../ledger/types/bytes.ts';
 import type { ChainId } from '../../../../ledger/types/ids.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';

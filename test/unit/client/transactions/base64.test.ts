@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { fromBase64, toBase64 } from '../../../../client/transactions/transaction-file.ts';
+import { toBase64 } from '../../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../../ledger/module/json.ts';
 
 it('decodes what it has encoded', () => {
   for (let length = 0; length < 8; length++) {

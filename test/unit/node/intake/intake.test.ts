@@ -47,7 +47,7 @@ function node(engine = 'pbft', finalReceipt: OutcomePorts['finalReceipt'] = () =
     rules,
     pool,
     admissionContext,
-    verifier: createVerifier({ uncheckedTransactions: true }),
+    verifier: createVerifier({ verifyEach: claims => claims.map(() => true) }),
     now: () => 0,
     arrived() {},
   };

@@ -58,7 +58,7 @@ function node(waiting: readonly TestAccount[]) {
     scheduler: testScheduler(),
     rules,
     pool,
-    verifier: createVerifier({ uncheckedTransactions: true }),
+    verifier: createVerifier({ verifyEach: claims => claims.map(() => true) }),
     now: () => context.time,
     backlogMax: () => ALLOWANCE,
     admissionContext: () => context,
