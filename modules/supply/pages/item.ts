@@ -127,18 +127,15 @@ export const item: PageHandler = async (call, query) => {
   if (!state.ok && events.value.items.length === 0 && !(things ?? downstream).ok)
     return unrecordedPage(call, parsed.ok ? parsed.value : { uri: id, lot: null }, masterData);
   const status = await call('chain_getStatus', {});
-  const steps = [upstream, downstream].flatMap(itemsOf);
+  const traced = [upstream, downstream].flatMap(itemsOf).map(step => step.id);
   const names = await fetchNames(call, []);
   // Missing details must not hide the page, which may warn of a recall.
   const endsAt = performance.now() + DETAILS_MS_MAX;
   const [issuers, { sent }, concerns, masterNames] = await Promise.all([
     fetchIssuers(call, names),
     fetchSent(call, events.value.items, () => performance.now() > endsAt),
-    steps.length > 2 ? fetchConcerns(call, steps) : new Map(),
-    fetchPageNames(
-      call,
-      steps.map(({ id }) => id),
-    ),
+    traced.length > 2 ? fetchConcerns(call, traced) : new Map(),
+    fetchPageNames(call, traced),
   ]);
   return itemPage({
     recalls,
@@ -324,10 +321,7 @@ async function unrecordedPage(
   const names = await fetchNames(call, []);
   const description = descriptionsPart(masterData, names);
   const wider = [lot ?? id, classUriOf(id)].filter(each => each !== id);
-  const concerns = await fetchConcerns(
-    call,
-    wider.map(id => ({ id })),
-  );
+  const concerns = await fetchConcerns(call, wider);
   const nearest = wider.find(each => concerns.get(each) !== 'unknown');
   const recalled = nearest !== undefined && concerns.has(nearest) ? nearest : null;
   if (description === null && recalled === null)

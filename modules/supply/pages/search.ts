@@ -46,13 +46,7 @@ const numberMatch = (id: string, isAll: boolean): SearchMatch => ({
 /** Nobody must overlook the one recalled lot among those with the same date for a number. */
 async function numberMatches(call: RpcCall, ids: readonly string[], isAll: boolean): Promise<readonly SearchMatch[]> {
   const distinct = [...new Set(ids)];
-  const concerns =
-    distinct.length > 1
-      ? await fetchConcerns(
-          call,
-          distinct.map(id => ({ id })),
-        )
-      : new Map();
+  const concerns = distinct.length > 1 ? await fetchConcerns(call, distinct) : new Map();
   return distinct.sort((a, b) => Number(concerns.has(b)) - Number(concerns.has(a))).map(id => numberMatch(id, isAll));
 }
 
@@ -228,13 +222,16 @@ const NUMBER_HINT =
   'compare it with the label or document. For a serial number, scan the barcode, or enter everything printed ' +
   'below it, such as (01)09521003003016(21)3101';
 
-const MATCHES_MAX = 25;
+const NAMES_MAX = 25;
 
-/** With `needsWhole`, finds nothing unless some name is the whole text, so that other kinds of things get their turn. */
+/**
+ * Finds products, places and parties by their names in master data. With `needsWhole`, finds nothing unless some name is
+ * the whole text, so that other kinds of things get their turn.
+ */
 const byName =
   (needsWhole: boolean): Search =>
   async (call, text, onGivenUp) => {
-    const answer = await call('supply_findByName', { name: text, limit: MATCHES_MAX });
+    const answer = await call('supply_findByName', { name: text, limit: NAMES_MAX });
     if (!answer.ok) return [];
     const { items, next } = answer.value;
     if (next !== null) onGivenUp('names');
@@ -257,14 +254,6 @@ const byName =
     }));
   };
 
-/** Finds products, places and parties by their names. After members, which often have a party of the same name. */
-const nameSearch: Searcher = {
-  rank: 55,
-  words: /^(product|name)$/,
-  exact: byName(true),
-  similar: byName(false),
-};
-
 export const SEARCHERS = {
   numbered: { rank: 5, words: /^gtin$/, exact: numbered },
   lots: { rank: 10, words: /^(lot|batch)( number)?$/, exact: lots, similar: similarLots },
@@ -276,7 +265,8 @@ export const SEARCHERS = {
     similar: ignoringCase(documents),
   },
   places: { rank: 40, words: /^(place|location|party|gln)$/, exact: places },
-  names: nameSearch,
+  // After members, which often have a party of the same name.
+  names: { rank: 55, words: /^(product|name)$/, exact: byName(true), similar: byName(false) },
   steps: { rank: 60, words: /^(step|disposition)$/, exact: stepsAndDispositions },
 } as const satisfies Record<string, Searcher>;
 

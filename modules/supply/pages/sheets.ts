@@ -141,11 +141,8 @@ export const recallSheet: PageHandler = async (call, query) => {
       hint: 'try again',
     });
   const checked = async (steps: readonly RecallStep[]): Promise<readonly CheckedStep[]> => {
-    const concerns = await fetchConcerns(
-      call,
-      steps.filter(step => !isCertain(step, isHypothetical)),
-      () => false,
-    );
+    const uncertain = steps.filter(step => !isCertain(step, isHypothetical)).map(step => step.id);
+    const concerns = await fetchConcerns(call, uncertain, () => false);
     return steps.map(step => ({ ...step, concern: concerns.get(step.id) }));
   };
   async function* checkedPages(): AsyncGenerator<Result<readonly CheckedStep[], Fault>, void> {
@@ -263,7 +260,7 @@ export const eventsSheet: PageHandler = async (call, query) => {
   if (choice !== null) return redirect(eventsUrl(filter));
   // A list of recalls that lacks those of the ingredients would read as an all-clear.
   const isOfRecalls = filter.epc !== undefined && filter.disposition === 'recalled';
-  const [concern] = isOfRecalls ? (await fetchConcerns(call, [{ id: filter.epc! }], () => false)).values() : [];
+  const [concern] = isOfRecalls ? (await fetchConcerns(call, [filter.epc!], () => false)).values() : [];
   let oldestHeight = 1;
   return spreadsheet(call, {
     name: 'events',

@@ -37,7 +37,8 @@ export const trace: PageHandler = async (call, { id = '', direction: wanted, cur
     if (reachedFrom === null || relation === 'start') return 'starting point';
     return html`${RELATIONS[relation][direction === 'upstream' ? 0 : 1]} ${itemLink(reachedFrom)}`;
   };
-  const concerns = await fetchConcerns(call, items);
+  const ids = items.map(step => step.id);
+  const concerns = await fetchConcerns(call, ids);
   const steps = items.map(step => ({
     what: itemLink(step.id),
     about: [

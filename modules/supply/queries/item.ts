@@ -1,6 +1,6 @@
 /** What the ledger knows about an item or lot: where it is, its origin and its alerts. */
 
-import type { Whereabouts } from '../../../client/api.ts';
+import type { LotState, Whereabouts } from '../../../client/api.ts';
 import type { Hash, Millis } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { type Alert, alerts } from '../rules/alerts.ts';
@@ -100,22 +100,15 @@ function observedItem(reader: Reader, uri: string): ItemAnswer | null {
 export const isRecorded = (reader: Reader, { uri }: Id): boolean =>
   ['history', 'lot'].some(family => !idsOf(reader, family, uri).next().done);
 
-interface ItemCount extends Whereabouts {
-  readonly count: number;
-}
-
-interface LotItems {
-  /** By who is responsible for them, in whichever container. */
-  readonly items: readonly ItemCount[];
-  readonly itemsIncomplete: boolean;
-}
+/** Counted by who is responsible for them, in whichever container. */
+type LotItems = Required<Pick<LotState, 'items' | 'itemsIncomplete'>>;
 
 /** About half a second of work. */
 const ITEMS_MAX = 20_000;
 
 /** Where the items of a lot are. They are not in its stock, which has only amounts without serial numbers. */
 export function* countItems(reader: Reader, lot: string): Coroutine<LotItems> {
-  const counts = new Map<string, ItemCount>();
+  const counts = new Map<string, LotItems['items'][number]>();
   const places = new Map<string, Whereabouts>();
   const seen = new Set<string>();
   for (const id of itemsOfLots(reader, [lot])) {

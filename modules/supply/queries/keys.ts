@@ -38,7 +38,7 @@ export function idAfter(reader: Reader, family: string, start: string, after: st
 }
 
 /** A key after all entries of an id: `0` is the character after `/`. */
-export const afterAllOf = (id: string): string => `${segment(id)}0`;
+const afterAllOf = (id: string): string => `${segment(id)}0`;
 
 /**
  * An id and, if it is a class, its lots and items, as far as they have entries in a key family. Each is listed once.

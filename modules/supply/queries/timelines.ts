@@ -1,6 +1,6 @@
 /**
- * The containments of reused containers by time (docs/decisions/supply.md). Each node derives
- * these keys from the state. They only tell queries which entries to leave unread.
+ * The containments of reused containers by time (docs/decisions/supply.md). Each node derives these keys from the state.
+ * They only tell queries which entries to leave unread.
  *
  * Containments are grouped by the number of digits of their duration, their scale, and ordered by their beginning. One
  * that overlaps a period begins at most 10^scale ms before it, so each scale has one range of keys to read.
@@ -26,6 +26,7 @@ const FOUND_MAX = 10_000;
 export const timelinePrefix = (family: Family, idSegment: string): string => `timeline/${family}/${idSegment}/`;
 /** Listed once both timelines of a thing have all its earlier containments. */
 export const completeKey = (idSegment: string): string => `timeline/complete/${idSegment}/`;
+
 /** Includes the period of a containment, whoever has declared its end an error, and with whatever effect. */
 export function widestPeriod(reader: Reader, { from, until }: ContainmentEntry): Period {
   const isOpen = until === null || reader.list(`supply/declaration/${until.record}/`, null, 1).length > 0;

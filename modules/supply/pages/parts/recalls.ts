@@ -92,10 +92,7 @@ ${timeElement(end.time)}, ${detailsLink(end.transaction)}</p>
 export const recallMark = (id: string): Html => placeholder('recall', id);
 
 export async function fillRecallMarks(call: RpcCall, body: Html): Promise<Html> {
-  const concerns = await fetchConcerns(
-    call,
-    placeholdersIn(body, ['recall']).map(id => ({ id })),
-  );
+  const concerns = await fetchConcerns(call, placeholdersIn(body, ['recall']));
   return fillPlaceholders(body, { recall: id => (concerns.has(id) ? concernWords(concerns.get(id)!, id) : null) });
 }
 
@@ -130,11 +127,11 @@ export type Concerns = ReadonlyMap<string, ListedConcern>;
 /** Waits for a busy node until `isDue` returns true. */
 export async function fetchConcerns(
   call: RpcCall,
-  things: readonly { readonly id: string }[],
+  ids: readonly string[],
   isDue: () => boolean = () => true,
 ): Promise<Concerns> {
   const concerns = new Map<string, ListedConcern>();
-  for (const epcs of idBatches([...new Set(things.map(({ id }) => id))])) {
+  for (const epcs of idBatches([...new Set(ids)])) {
     const found = await withinRateLimit(() => call('supply_checkRecalls', { epcs }), isDue);
     for (const [i, id] of epcs.entries()) {
       const concern = found.ok ? found.value[i]! : 'unknown';

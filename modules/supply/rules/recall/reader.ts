@@ -28,7 +28,8 @@ const CHUNK = 200;
 const FIRST_CHUNK = 8;
 
 /**
- * Reads an index of the state. docs/reference/modules/supply.md lists the prefixes and what follows them.
+ * Reads an index of the state. docs/reference/modules/supply.md lists the prefixes and what follows them. Rules pay
+ * for each listing, so its size is a rule, too.
  *
  * Yields the part after `prefix` of all keys under it, starting after `start`. With `listBack` in reverse order,
  * starting before `start`.

@@ -1,11 +1,11 @@
 import { describe, expect, it, test } from 'vitest';
-import type { Page } from '../../../../client/api.ts';
+import type { Page, StockLine } from '../../../../client/api.ts';
 import type { Bytes } from '../../../../ledger/types/bytes.ts';
 import type { Hash, MemberId } from '../../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../../ledger/types/support/coroutine.ts';
 import { trace } from '../../../../modules/supply/queries/connected-trace.ts';
 import { eventsOf, heightsOf, resolveEvent } from '../../../../modules/supply/queries/events.ts';
-import { contentsPage, type InboundLine, inbound, inventory } from '../../../../modules/supply/queries/inventory.ts';
+import { contentsPage, inbound, inventory } from '../../../../modules/supply/queries/inventory.ts';
 import { isRecorded, itemOf } from '../../../../modules/supply/queries/item.ts';
 import { lotsWith } from '../../../../modules/supply/queries/label-numbers.ts';
 import type { Walk } from '../../../../modules/supply/queries/paged-walk.ts';
@@ -929,7 +929,7 @@ describe('stock', () => {
   const uncounted = (ledger: Ledger, list: typeof inventory | typeof inbound, member: string, size = 1) =>
     all((cursor, limit) => list(ledger.reader, member as MemberId, cursor, limit), size)
       .filter(line => line.type === 'lot' && line.quantity === null)
-      .map((line: Partial<InboundLine>) =>
+      .map((line: Partial<StockLine>) =>
         [line.id!.split('/').at(-1), ...(line.from ? [line.from, line.to ?? 'any'] : [])].join(' '),
       );
 
