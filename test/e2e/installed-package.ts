@@ -26,7 +26,7 @@ export function packageIn(work: string) {
       if (existsSync(join(ROOT, path))) cpSync(join(ROOT, path), join(checkout, path));
     // npm packs only what is really there. For the tools, links will do.
     const packed = packedLibraries();
-    for (const path of globSync(['node_modules/[!@]*', 'node_modules/@*/*'], { cwd: ROOT })) {
+    for (const path of globSync(['node_modules/.bin', 'node_modules/[!@]*', 'node_modules/@*/*'], { cwd: ROOT })) {
       mkdirSync(dirname(join(checkout, path)), { recursive: true });
       if (packed.includes(path)) cpSync(join(ROOT, path), join(checkout, path), { recursive: true });
       else symlinkSync(join(ROOT, path), join(checkout, path));
