@@ -9,7 +9,6 @@ import type { Fault, Result } from '../ledger/types/errors.ts';
 import { collectionsClient } from '../modules/collections/client/module.ts';
 import { dealsClient } from '../modules/deals/client/module.ts';
 import { evmClient } from '../modules/evm/client/module.ts';
-import { kvClient } from '../modules/kv/client/module.ts';
 import { stakingClient } from '../modules/staking/client/module.ts';
 import { supplyClient } from '../modules/supply/client/module.ts';
 import { tokensClient } from '../modules/tokens/client/module.ts';
@@ -19,7 +18,6 @@ export const MODULE_CLIENTS: ModuleClients = [
   tokensClient,
   stakingClient,
   supplyClient,
-  kvClient,
   dealsClient,
   evmClient,
   collectionsClient,

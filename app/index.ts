@@ -3,7 +3,6 @@
 export type { FinalReceipt, Methods, Topics } from '../client/api.ts';
 export { withIdempotencyNames } from '../client/idempotency/event-names.ts';
 export { once, onceValue } from '../client/idempotency/idempotency.ts';
-export { sendOperations } from '../client/idempotency/send.ts';
 export { verifyBalance } from '../client/proofs/state-proof.ts';
 export { followAccount, readAccount } from '../client/reading/account-stream.ts';
 export { balanceDirection } from '../client/reading/balance-change.ts';
@@ -15,6 +14,7 @@ export { subscribe } from '../client/rpc/subscribe.ts';
 export { formatAmount, parseAmount } from '../client/text/amount.ts';
 export { decodeText } from '../client/text/decode-text.ts';
 export { refusalText } from '../client/transactions/refusals.ts';
+export { sendOperations } from '../client/transactions/send.ts';
 export { submitUntilFinal, waitUntilFinal } from '../client/transactions/submit.ts';
 export { submitMany } from '../client/transactions/submit-many.ts';
 export {

@@ -47,15 +47,6 @@ export function isSystemError(error: unknown): error is NodeJS.ErrnoException & 
   return !isOwn && /^E[A-Z]+$/.test(String((error as NodeJS.ErrnoException).code));
 }
 
-/** Returns null if `attempt` throws. For what may be missing, damaged or denied, where the reason does not matter. */
-export function orNull<T>(attempt: () => T): T | null {
-  try {
-    return attempt();
-  } catch {
-    return null;
-  }
-}
-
 /** Converts anything that was thrown to a fault. */
 export function faultOf(error: unknown): Fault {
   if (error instanceof FaultError) return error;

@@ -25,6 +25,11 @@ export interface Page<T> {
 type Method<P, R> = { readonly params: P; readonly result: R };
 type None = Readonly<Record<string, never>>;
 
+interface ReadRequest {
+  /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
+  consistency?: 'local' | 'current' | 'linearizable';
+}
+
 /** The limits on transactions and blocks that are in force. */
 export interface Limits {
   readonly blockTransactionsMax: number;
@@ -1494,13 +1499,7 @@ export interface Methods {
   /** Returns this API as an OpenRPC document, from which tools can generate clients and documentation. */
   readonly 'rpc.discover': Method<None, Readonly<Record<string, unknown>>>;
   /** Returns the status of this node and of its ledger. */
-  readonly chain_getStatus: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    ChainStatus
-  >;
+  readonly chain_getStatus: Method<ReadRequest, ChainStatus>;
   /**
    * Returns a final block by its height or id, or the newest one. With `full`, it contains transactions and
    * receipts. With `timeoutMs`, the call waits for a height to become final.
@@ -1512,9 +1511,7 @@ export interface Methods {
       full?: boolean;
       /** How long to wait, in ms. */
       timeoutMs?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     Block
   >;
   /**
@@ -1522,12 +1519,7 @@ export interface Methods {
    * newest final block by default.
    */
   readonly chain_getBlocks: Method<
-    {
-      from?: number;
-      to?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { from?: number; to?: number } & PageRequest & ReadRequest,
     Page<{ readonly id: Hash; readonly header: BlockHeader }>
   >;
   /**
@@ -1535,11 +1527,7 @@ export interface Methods {
    * final block by default.
    */
   readonly chain_getNonEmptyBlocks: Method<
-    {
-      to?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { to?: number } & PageRequest & ReadRequest,
     Page<number> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
       readonly oldestHeight: number;
@@ -1580,32 +1568,11 @@ export interface Methods {
    * Returns a transaction by its id: final with its receipt and position, included in a block that is not
    * final yet, or pending on this node.
    */
-  readonly tx_get: Method<
-    {
-      id: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    KnownTransaction
-  >;
+  readonly tx_get: Method<{ id: string } & ReadRequest, KnownTransaction>;
   /** Returns the receipt that a transaction would get now, without recording it. */
-  readonly tx_simulate: Method<
-    {
-      tx: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    Receipt
-  >;
+  readonly tx_simulate: Method<{ tx: string } & ReadRequest, Receipt>;
   /** Returns a proof bundle of a final transaction and its receipt, for `quorate verify`. */
-  readonly tx_getProof: Method<
-    {
-      id: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    { readonly bundle: string }
-  >;
+  readonly tx_getProof: Method<{ id: string } & ReadRequest, { readonly bundle: string }>;
   /** Returns the value of a state key at a recent height, or null if the key does not exist. */
   readonly state_get: Method<
     {
@@ -1615,18 +1582,12 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     { readonly key: string; readonly value: string | null; readonly height: number }
   >;
   /** Lists the entries of the newest state whose key begins with `prefix`, in the order of their keys. */
   readonly state_list: Method<
-    {
-      prefix?: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { prefix?: string } & PageRequest & ReadRequest,
     Page<{ readonly key: string; readonly value: string }> & {
       /** The block after which the entries were read. */
       readonly height: number;
@@ -1644,30 +1605,17 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     { readonly bundle: string; readonly height: number }
   >;
   /** Returns the member, roles and keys of an account, and a page of its balances in the order of tokens. */
-  readonly account_get: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    AccountState
-  >;
+  readonly account_get: Method<{ address: string } & PageRequest & ReadRequest, AccountState>;
   /**
    * Lists the addresses that begin with a text, such as a shortened one, and belong to a member or hold a
    * token. It reads up to 500 accounts and as many balances.
    */
   readonly account_find: Method<
-    {
-      start: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { start: string } & ReadRequest,
     { readonly addresses: readonly Address[]; readonly isComplete: boolean }
   >;
   /**
@@ -1683,47 +1631,22 @@ export interface Methods {
       until?: string;
       /** The last block to include. */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    } & PageRequest &
+      ReadRequest,
     AccountHistory
   >;
   /**
    * Returns a token by its symbol. Amounts are in base units; `decimals` is the number of decimal places
    * that people see.
    */
-  readonly token_get: Method<
-    {
-      token: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    TokenState
-  >;
+  readonly token_get: Method<{ token: string } & ReadRequest, TokenState>;
   /** Lists all tokens in the order of their symbols. */
-  readonly token_list: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<TokenState>
-  >;
+  readonly token_list: Method<PageRequest & ReadRequest, Page<TokenState>>;
   /** Lists the accounts that have some of a token, or are frozen for it, in the order of their addresses. */
-  readonly token_listHolders: Method<
-    {
-      token: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<TokenHolder>
-  >;
+  readonly token_listHolders: Method<{ token: string } & PageRequest & ReadRequest, Page<TokenHolder>>;
   /** Lists every change of the owner of a token, newest first. */
   readonly token_listTransfers: Method<
-    {
-      token: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { token: string } & PageRequest & ReadRequest,
     Page<TokenTransfer> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
       readonly oldestHeight: number;
@@ -1738,9 +1661,7 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     KeyValue & { readonly height: number }
   >;
   /**
@@ -1748,13 +1669,7 @@ export interface Methods {
    * `expired`, lists expired keys instead, which anybody may delete.
    */
   readonly kv_list: Method<
-    {
-      prefix?: string;
-      expired?: boolean;
-      after?: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { prefix?: string; expired?: boolean; after?: string } & PageRequest & ReadRequest,
     Page<KeyValue>
   >;
   /**
@@ -1770,68 +1685,31 @@ export interface Methods {
       until?: string;
       /** The last block to include. */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    } & PageRequest &
+      ReadRequest,
     Page<KeyChange> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
       readonly oldestHeight: number;
     }
   >;
   /** Returns a deal as this ledger knows it: its payments, what is set aside here, and how it ended. */
-  readonly deal_get: Method<
-    {
-      deal: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    DealState
-  >;
+  readonly deal_get: Method<{ deal: string } & ReadRequest, DealState>;
   /** Lists the deals that an account has opened, or is to pay or be paid in, and that have not ended here. */
-  readonly deal_list: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<DealState>
-  >;
+  readonly deal_list: Method<{ address: string } & PageRequest & ReadRequest, Page<DealState>>;
   /** Lists the other ledgers whose proofs this ledger trusts, or has trusted. */
-  readonly deal_listLedgers: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<TrustedLedger>
-  >;
+  readonly deal_listLedgers: Method<PageRequest & ReadRequest, Page<TrustedLedger>>;
   /** Lists the validators that decide the block after a height, in the order of their keys. */
   readonly validator_list: Method<
-    {
-      height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { height?: number } & PageRequest & ReadRequest,
     Page<ValidatorState> & { readonly height: number; readonly totalPower: number }
   >;
   /**
    * Lists the open proposals, with the members in favour and the voting power that they have and need. Votes
    * refer to the id of a proposal.
    */
-  readonly validator_listProposals: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<ProposalState>
-  >;
+  readonly validator_listProposals: Method<PageRequest & ReadRequest, Page<ProposalState>>;
   /** Lists the changes that have passed their votes, and wait for the validators to be ready. */
-  readonly validator_listAwaited: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<AwaitedChange>
-  >;
+  readonly validator_listAwaited: Method<PageRequest & ReadRequest, Page<AwaitedChange>>;
   /**
    * Asks each validator what keeps it from being ready for a change, which need not be proposed yet. It
    * waits three seconds for those that do not answer.
@@ -1863,9 +1741,7 @@ export interface Methods {
           };
       /** Whether the validators leave out a check, as after `validators.proposeUnchecked`. */
       isUnchecked?: boolean;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     {
       /** The voting power that has to be ready. */
       readonly needed: number;
@@ -1877,10 +1753,7 @@ export interface Methods {
    * that are decided for later heights.
    */
   readonly validator_getParameters: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    ReadRequest,
     {
       readonly height: number;
       readonly engine: string;
@@ -1896,36 +1769,19 @@ export interface Methods {
    * validator has proposed, signed and missed.
    */
   readonly validator_getActivity: Method<
-    {
-      blocks?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { blocks?: number } & ReadRequest,
     {
       readonly blocks: readonly { readonly height: number; readonly time: string; readonly transactions: number }[];
       readonly validators: readonly ValidatorVotes[];
     }
   >;
   /** Lists every declared validator with what is staked on it, including those without voting power. */
-  readonly staking_list: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<StakeState>
-  >;
+  readonly staking_list: Method<PageRequest & ReadRequest, Page<StakeState>>;
   /**
    * Lists what an account has staked on each validator, and the rewards so far. A page can be short or empty
    * without being the last.
    */
-  readonly staking_listBonds: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<BondState>
-  >;
+  readonly staking_listBonds: Method<{ address: string } & PageRequest & ReadRequest, Page<BondState>>;
   /** Lists the member organisations at a recent height, in the order of their ids. */
   readonly member_list: Method<
     {
@@ -1934,71 +1790,33 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    } & PageRequest &
+      ReadRequest,
     Page<MemberState>
   >;
   /** Lists the accounts of a member, in the order of their addresses. */
   readonly member_listAccounts: Method<
-    {
-      member: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { member: string } & PageRequest & ReadRequest,
     Page<AccountRecord & { readonly address: Address }>
   >;
   /** Lists the GS1 company prefixes and individually issued GS1 keys of a member, as digits. */
-  readonly member_listPrefixes: Method<
-    {
-      member: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<string>
-  >;
+  readonly member_listPrefixes: Method<{ member: string } & PageRequest & ReadRequest, Page<string>>;
   /** Lists the nodes that may connect to the network, in the order of their keys. */
-  readonly member_listNodes: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<RegisteredNode>
-  >;
+  readonly member_listNodes: Method<PageRequest & ReadRequest, Page<RegisteredNode>>;
   /** Returns how much of its budget of bytes a member has used today. */
-  readonly member_getBudget: Method<
-    {
-      member: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    MemberBudget
-  >;
+  readonly member_getBudget: Method<{ member: string } & ReadRequest, MemberBudget>;
   /**
    * Returns the state of an item or lot: where it is, which member is responsible for it, and which
    * containers it is in.
    */
-  readonly supply_getItem: Method<
-    {
-      epc: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-      includeItems?: boolean;
-    },
-    ItemState | LotState
-  >;
+  readonly supply_getItem: Method<{ epc: string; includeItems?: boolean } & ReadRequest, ItemState | LotState>;
   /**
    * Lists every event that names an id, newest first by event time, including void ones. With
    * `includeContainers`, also lists what was observed of the containers that an item or lot was in at the
    * time.
    */
   readonly supply_getEvents: Method<
-    {
-      epc: string;
-      includeContainers?: boolean;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { epc: string; includeContainers?: boolean } & PageRequest & ReadRequest,
     Page<SupplyEvent>
   >;
   /**
@@ -2006,12 +1824,7 @@ export interface Methods {
    * that led to it.
    */
   readonly supply_trace: Method<
-    {
-      epc: string;
-      direction: 'upstream' | 'downstream';
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { epc: string; direction: 'upstream' | 'downstream' } & PageRequest & ReadRequest,
     Page<TraceStep>
   >;
   /**
@@ -2021,11 +1834,10 @@ export interface Methods {
   readonly supply_recall: Method<
     {
       epc?: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
       /** Instead of `epc`: all things that this event recalls are bad, except those whose recall has ended. */
       event?: string;
-    } & PageRequest,
+    } & PageRequest &
+      ReadRequest,
     Page<RecallStep>
   >;
   /**
@@ -2033,33 +1845,15 @@ export interface Methods {
    * containers, contents or ingredients, and also of its items or lots. An empty list means that no recall
    * is in force.
    */
-  readonly supply_getRecalls: Method<
-    {
-      epc: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<Recall>
-  >;
+  readonly supply_getRecalls: Method<{ epc: string } & PageRequest & ReadRequest, Page<Recall>>;
   /**
    * Lists the recalls that `supply_getRecalls` would return if they had not ended or been declared errors,
    * each with its end.
    */
-  readonly supply_getEndedRecalls: Method<
-    {
-      epc: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<EndedRecall>
-  >;
+  readonly supply_getEndedRecalls: Method<{ epc: string } & PageRequest & ReadRequest, Page<EndedRecall>>;
   /** Says for each of up to 500 items or lots how the most direct recall concerns it, in the order of `epcs`. */
   readonly supply_checkRecalls: Method<
-    {
-      epcs: readonly string[];
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { epcs: readonly string[] } & ReadRequest,
     readonly (
       | 'none'
       | 'unknown'
@@ -2082,51 +1876,22 @@ export interface Methods {
    * recall concerns each thing.
    */
   readonly supply_listItems: Method<
-    {
-      holder?: string;
-      addressee?: string;
-      container?: string;
-      includeRecalls?: boolean;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { holder?: string; addressee?: string; container?: string; includeRecalls?: boolean } & PageRequest & ReadRequest,
     Page<StockLine>
   >;
   /** Lists the lots of a product, and then its items. */
-  readonly supply_listOfProduct: Method<
-    {
-      epc: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<string>
-  >;
+  readonly supply_listOfProduct: Method<{ epc: string } & PageRequest & ReadRequest, Page<string>>;
   /**
    * Lists the lots of all products whose number contains a text, in any case and with any punctuation, for
    * labels that are damaged; or with `exact`, those with exactly this number. A page can be short or empty
    * without being the last.
    */
-  readonly supply_findLots: Method<
-    {
-      number: string;
-      exact?: boolean;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<string>
-  >;
+  readonly supply_findLots: Method<{ number: string; exact?: boolean } & PageRequest & ReadRequest, Page<string>>;
   /**
    * Lists the items of all products that have exactly this serial number. A page can be short or empty
    * without being the last.
    */
-  readonly supply_findItems: Method<
-    {
-      number: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<string>
-  >;
+  readonly supply_findItems: Method<{ number: string } & PageRequest & ReadRequest, Page<string>>;
   /**
    * Finds the events that match all given conditions, most recently recorded first. A page can be short or
    * empty without being the last. The search covers blocks from height `oldestHeight` on.
@@ -2162,8 +1927,6 @@ export interface Methods {
       readPoint?: string;
       /** Exactly this place in that field. */
       bizLocation?: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
       /**
        * For an item or lot in `epc`: all its history, as `supply_getEvents` has it with containers, and that of
        * a lot’s items.
@@ -2173,52 +1936,31 @@ export interface Methods {
       event?: string;
       /** Lists all things of each event. Pages then have fewer events. */
       allThings?: boolean;
-    } & PageRequest,
+    } & PageRequest &
+      ReadRequest,
     Page<FoundEvent> & { readonly oldestHeight: number }
   >;
   /**
    * Lists the flagged events that are neither confirmed nor withdrawn, newest first: all, or those that a
    * `member` has sent or is a party to.
    */
-  readonly supply_listConflicts: Method<
-    {
-      member?: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<SupplyConflict>
-  >;
+  readonly supply_listConflicts: Method<{ member?: string } & PageRequest & ReadRequest, Page<SupplyConflict>>;
   /**
    * Returns for each of up to 500 `eventIDs` the hashes of the events that a member has captured under it,
    * and has not taken back. A divided event has several.
    */
   readonly supply_checkEventIds: Method<
-    {
-      member: string;
-      eventIDs: readonly string[];
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { member: string; eventIDs: readonly string[] } & ReadRequest,
     readonly (readonly Hash[])[]
   >;
   /** Returns the names and attributes of up to 500 ids, in the order of `ids`. */
   readonly supply_getMasterData: Method<
-    {
-      ids: readonly string[];
-      namesOnly?: boolean;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { ids: readonly string[]; namesOnly?: boolean } & ReadRequest,
     readonly MasterData[]
   >;
   /** Returns for each of up to 500 ids what it is directly within, according to the master data of a member. */
   readonly supply_getParents: Method<
-    {
-      member: string;
-      ids: readonly string[];
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { member: string; ids: readonly string[] } & ReadRequest,
     readonly (readonly string[])[]
   >;
   /**
@@ -2226,21 +1968,10 @@ export interface Methods {
    * their case and accents. An id is listed once for each member that calls it so. A page can be short or
    * empty without being the last.
    */
-  readonly supply_findByName: Method<
-    {
-      name: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<NameMatch>
-  >;
+  readonly supply_findByName: Method<{ name: string } & PageRequest & ReadRequest, Page<NameMatch>>;
   /** Returns what the ledger knows about an address of the EVM. */
   readonly evm_getAddress: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { address: string } & ReadRequest,
     {
       readonly address: string;
       /** The account that has its tokens. */
@@ -2259,10 +1990,7 @@ export interface Methods {
   >;
   /** Lists the deployed contracts, in the order of their addresses. */
   readonly evm_listContracts: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    PageRequest & ReadRequest,
     Page<{ readonly address: string; readonly codeHash: string }>
   >;
   /** Returns the base units that an address has of the token that is the ether; 0 if the network has none. */
@@ -2287,11 +2015,7 @@ export interface Methods {
   >;
   /** Finds the addresses with a beginning that have code, have sent, are allowed or linked, or hold tokens. */
   readonly evm_findAddresses: Method<
-    {
-      start: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { start: string } & ReadRequest,
     {
       readonly addresses: readonly string[];
       /** false if there may be more: give a longer beginning. */
@@ -2300,11 +2024,7 @@ export interface Methods {
   >;
   /** Lists the transactions that have called a contract, also failed ones, newest first, and its deployment. */
   readonly evm_listCalls: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    { address: string } & PageRequest & ReadRequest,
     Page<ContractCall> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
       readonly oldestHeight: number;
@@ -2312,11 +2032,7 @@ export interface Methods {
   >;
   /** Returns the transaction that has deployed a contract. */
   readonly evm_getDeployment: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { address: string } & ReadRequest,
     {
       /** null if another contract or the genesis has created it, or it was not found. */
       readonly deployment: ContractCall | null;
@@ -2459,12 +2175,7 @@ export interface Methods {
   readonly eth_getLogs: Method<{ filter: EvmLogFilter }, readonly EvmLog[]>;
   /** Returns the logs of a contract in its last blocks up to `height`, newest first: about 25. */
   readonly evm_listLogs: Method<
-    {
-      address: string;
-      height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { address: string; height?: number } & ReadRequest,
     {
       readonly logs: readonly EvmLog[];
       /** The `height` for more. */
@@ -2521,23 +2232,14 @@ export interface Methods {
   /** Always fails, because a node holds no keys. */
   readonly eth_sendTransaction: Method<{ transaction: unknown }, string>;
   /** Returns the ABI and the list of sources of a contract, or null if none are published. */
-  readonly sources_get: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    ContractSource | null
-  >;
+  readonly sources_get: Method<{ address: string } & ReadRequest, ContractSource | null>;
   /** Returns a published source of a contract, or its metadata. */
   readonly sources_getFile: Method<
     {
       address: string;
       /** Without it, the metadata. */
       path?: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     { readonly content: string }
   >;
   /** Decodes calls, deployments, logs and reverts. An item that no published ABI describes gives null. */
@@ -2551,18 +2253,12 @@ export interface Methods {
         data: string;
         topics?: readonly string[];
       }[];
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     readonly (Decoded | null)[]
   >;
   /** Returns the names of contracts, and the units of those that are tokens. Other addresses give null. */
   readonly sources_getNames: Method<
-    {
-      addresses: readonly string[];
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { addresses: readonly string[] } & ReadRequest,
     readonly ({
       /** For a proxy, that of its implementation. */
       readonly name: string | null;
@@ -2575,14 +2271,7 @@ export interface Methods {
     } | null)[]
   >;
   /** Lists up to 100 view functions of a contract, with the results of those that take no arguments. */
-  readonly sources_getViews: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    readonly ContractView[]
-  >;
+  readonly sources_getViews: Method<{ address: string } & ReadRequest, readonly ContractView[]>;
   /** Runs a view function of a contract with up to 5,000,000 gas, and decodes its result. */
   readonly sources_callView: Method<
     {
@@ -2590,18 +2279,12 @@ export interface Methods {
       signature: string;
       /** As for `quorate contract call`. */
       arguments: readonly string[];
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     ContractView
   >;
   /** Returns a collection, the changes of its members that wait for consent, and whether this node keeps it. */
   readonly collection_get: Method<
-    {
-      name: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { name: string } & ReadRequest,
     Collection & {
       readonly changes: readonly {
         readonly member: string;
@@ -2618,32 +2301,11 @@ export interface Methods {
     }
   >;
   /** Lists the collections: all, or those that a member is in. */
-  readonly collection_list: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-      member?: string;
-    } & PageRequest,
-    Page<Collection>
-  >;
+  readonly collection_list: Method<{ member?: string } & PageRequest & ReadRequest, Page<Collection>>;
   /** Lists the anchors of a collection, newest first. */
-  readonly collection_listAnchors: Method<
-    {
-      name: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<CollectionAnchor>
-  >;
+  readonly collection_listAnchors: Method<{ name: string } & PageRequest & ReadRequest, Page<CollectionAnchor>>;
   /** Finds the anchors of a version, by its id or the beginning of that. */
-  readonly collection_findAnchors: Method<
-    {
-      version: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<CollectionAnchor>
-  >;
+  readonly collection_findAnchors: Method<{ version: string } & PageRequest & ReadRequest, Page<CollectionAnchor>>;
   /** Stores a signed version, and returns the members that hold it durably, once they are a quorum. */
   readonly private_put: Method<
     {
@@ -2769,47 +2431,22 @@ export interface Methods {
       until?: string;
       /** The last block to include. */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
+    } & PageRequest &
+      ReadRequest,
     Page<{ readonly transaction: TransactionId; readonly tenures: readonly LockTenure[] }> & {
       /** The history starts at this height: the node has no earlier blocks, or has not indexed them. */
       readonly oldestHeight: number;
     }
   >;
   /** Returns a distributed transaction with its votes and its outcome. */
-  readonly commit_get: Method<
-    {
-      id: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
-    DistributedTransaction
-  >;
+  readonly commit_get: Method<{ id: string } & ReadRequest, DistributedTransaction>;
   /** Lists the distributed transactions that name an account as a participant, the newest first. */
-  readonly commit_list: Method<
-    {
-      address: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<DistributedTransaction>
-  >;
+  readonly commit_list: Method<{ address: string } & PageRequest & ReadRequest, Page<DistributedTransaction>>;
   /** Lists the installed modules that the validators have admitted, by name, with their declarations. */
-  readonly module_list: Method<
-    {
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    } & PageRequest,
-    Page<InstalledModule>
-  >;
+  readonly module_list: Method<PageRequest & ReadRequest, Page<InstalledModule>>;
   /** Returns an installed module with every version that it has had. */
   readonly module_get: Method<
-    {
-      name: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { name: string } & ReadRequest,
     InstalledModule & {
       /** The oldest first. */
       readonly versions: readonly ModuleVersion[];
@@ -2817,11 +2454,7 @@ export interface Methods {
   >;
   /** Returns a bundle that the operator of this node has installed, whether or not it is admitted. */
   readonly module_getBundle: Method<
-    {
-      hash: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { hash: string } & ReadRequest,
     {
       /** Its text. Compare the SHA-256 of its UTF-8 with `hash`. */
       readonly bundle: string;
@@ -2835,11 +2468,7 @@ export interface Methods {
    * answer.
    */
   readonly module_pollInstallations: Method<
-    {
-      hash: string;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    { hash: string } & ReadRequest,
     { readonly validators: readonly ModuleInstallation[] }
   >;
   /** Answers a query of an installed module, from the state after a recent block. */
@@ -2853,9 +2482,7 @@ export interface Methods {
        * node cannot go back so far, and `NOT_FINAL_YET` that it has not reached it.
        */
       height?: number;
-      /** `local` allows old state, `current` is the default, and `linearizable` asks a quorum. */
-      consistency?: 'local' | 'current' | 'linearizable';
-    },
+    } & ReadRequest,
     {
       readonly result: unknown;
       readonly height: number;

@@ -9,8 +9,6 @@ import type { Check } from './rpc/checks.ts';
 export interface ModuleClient {
   /** Checks of what a node returns, as far as the library relies on it. */
   readonly resultChecks?: Partial<Record<MethodName, Check>>;
-  /** Methods whose simultaneous calls share a request. They must be quick, and their answers small. */
-  readonly sharedReads?: readonly MethodName[];
   readonly methodFamily?: MethodFamily;
   /** By kind, how its events change what accounts have. `npm run generate` copies this and `meanings` to declared.ts. */
   readonly holdingChanges?: Readonly<Record<string, readonly HoldingChange[]>>;

@@ -1,16 +1,8 @@
 /** How bytes, times and receipts are written in the JSON that clients get, and how much of it fits on a page. */
 import type { OutcomeOf } from '../client/transactions/outcome.ts';
-import type { Bytes } from '../ledger/types/bytes.ts';
 import type { Fault } from '../ledger/types/errors.ts';
 import type { FinalReceipt } from '../ledger/types/receipt.ts';
 import { fault } from '../server/errors.ts';
-
-export function toBase64(bytes: Bytes): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
-}
-
-export { formatTimestamp } from '../client/text/timestamp.ts';
-export { fromBase64 } from '../ledger/module/json.ts';
 
 export const presentFinalReceipt = ({ receipt, height, index }: FinalReceipt, outcomeOf: OutcomeOf) => ({
   ...outcomeOf(receipt),

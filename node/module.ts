@@ -33,6 +33,9 @@ export type { OpenStore, Service, ServicePorts, ServiceStore } from './rpc/servi
 
 // Methods: their parameters, results, pages and histories.
 
+export { formatTimestamp } from '../client/text/timestamp.ts';
+export { toBase64 } from '../client/transactions/transaction-file.ts';
+export { fromBase64 } from '../ledger/module/json.ts';
 export { beginError, JSON_HEADERS } from '../server/http/response.ts';
 export {
   addressText,
@@ -61,7 +64,7 @@ export {
   transactionIdText,
   type ValueOf,
 } from '../server/schemas.ts';
-export { createPageLimiter, formatTimestamp, fromBase64, toBase64 } from './json.ts';
+export { createPageLimiter } from './json.ts';
 export {
   accountRecordObject,
   accountRecordOf,

@@ -2,7 +2,6 @@
 
 import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { orNull } from '../../cli/fault.ts';
 import { GATEWAYS_FOLDER, hasOnlyNetworks } from '../../cli/gateway/wallet-folder.ts';
 import { roundRobinClients } from '../../cli/ledger/nodes.ts';
 import { createNetwork } from '../../cli/network/create.ts';
@@ -16,7 +15,7 @@ import type { Rpc } from '../../client/rpc/rpc.ts';
 import { randomBytes } from '../../client/wallet/entropy.ts';
 import { generateMnemonic } from '../../client/wallet/mnemonic.ts';
 import { type Wallet, walletFromMnemonic } from '../../client/wallet/wallet.ts';
-import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { FaultError, orNull, unwrap } from '../../ledger/types/errors.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
 import { MODULE_CLIENTS } from '../client.ts';
 import { nodeOf, planOf, VALIDATORS, WALLET_NAMES } from './participants.ts';

@@ -7,8 +7,8 @@ import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Sighting, SightingStore } from '../../client/rpc/seen-height.ts';
+import { orNull } from '../../ledger/types/errors.ts';
 import type { Height } from '../../ledger/types/ids.ts';
-import { orNull } from '../fault.ts';
 
 /** Without this bound, every network that was ever tried out would leave a file. */
 const FILES_MAX = 256;

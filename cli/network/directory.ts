@@ -5,9 +5,8 @@ import { join, resolve } from 'node:path';
 import { sha256Hex } from '#crypto';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
 import { genesisId } from '../../ledger/genesis/genesis.ts';
-import { FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { FaultError, orNull, unwrap } from '../../ledger/types/errors.ts';
 import { type Config, loadConfig } from '../../node/home/config.ts';
-import { orNull } from '../fault.ts';
 import { listDirectory, readTextBytes } from '../input/input-files.ts';
 
 export interface NodeDirectory {

@@ -2,9 +2,8 @@
 
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { FaultError } from '../../ledger/types/errors.ts';
+import { FaultError, orNull } from '../../ledger/types/errors.ts';
 import { isRunning } from '../../node/home/owner.ts';
-import { orNull } from '../fault.ts';
 import { listDirectory } from '../input/input-files.ts';
 import { onTerminationSignal } from '../termination-signals.ts';
 import { hideFromGit } from './directory.ts';

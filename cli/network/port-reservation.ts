@@ -6,7 +6,7 @@
 
 import { randomInt } from 'node:crypto';
 import { constants, fstatSync, readSync, writeSync } from 'node:fs';
-import { orNull } from '../fault.ts';
+import { orNull } from '../../ledger/types/errors.ts';
 import { openFile } from '../input/input-files.ts';
 
 /**

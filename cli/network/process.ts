@@ -13,9 +13,8 @@ import {
 import { isAbsolute, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startWatchdog, type Watchdog } from '../../client/watchdog.ts';
-import { FaultError } from '../../ledger/types/errors.ts';
+import { FaultError, orNull } from '../../ledger/types/errors.ts';
 import { HOME_DEFAULT } from '../context.ts';
-import { orNull } from '../fault.ts';
 import { openFile } from '../input/input-files.ts';
 import { LAUNCHER } from '../package-paths.ts';
 import { withoutSecrets } from '../wallet/passphrase.ts';

@@ -48,15 +48,13 @@ export const forEachLane = <T>(create: (lane: Lane) => T): Record<Lane, T> => ({
   submitAndWait: create('submitAndWait'),
 });
 
-const isSharedRead = (method: MethodName, modules: ModuleClients): boolean =>
-  method === 'chain_getStatus' ||
-  method === 'account_get' ||
-  modules.some(({ sharedReads }) => sharedReads?.includes(method));
+/** They are quick, and their answers small. */
+const SHARED_READS: ReadonlySet<MethodName> = new Set(['chain_getStatus', 'account_get', 'kv_get']);
 
-function laneOf(method: MethodName, params: unknown, modules: ModuleClients): Lane | null {
+function laneOf(method: MethodName, params: unknown): Lane | null {
   const { height, timeoutMs, consistency } = objectOf(params);
   // An earlier state has to be rebuilt first, and a linearizable read waits for other nodes.
-  if (isSharedRead(method, modules)) return height === undefined && consistency !== 'linearizable' ? 'read' : null;
+  if (SHARED_READS.has(method)) return height === undefined && consistency !== 'linearizable' ? 'read' : null;
   // A transaction that does not become final holds up the others for its whole wait.
   if (method === 'tx_submitAndWait') return timeoutMs === BRIEF_POLL_MS ? 'submitAndWait' : null;
   return method === 'tx_submit' ? 'submit' : null;
@@ -83,7 +81,7 @@ export function singleCall<M extends MethodName>(
   const call = unnumberedCall(method, params);
   return {
     isPrivate: family?.arePrivate === true,
-    lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params, modules) : null,
+    lane: call.length <= SHARING_CALL_LENGTH_MAX ? laneOf(method, params) : null,
     send: ({ post, batchers }, signal, lane) =>
       lane ? batchers[lane].call(call, signal) : post(callText(call, 0), signal, holdsReceipt(method)),
     parse: (url, json) => resultOf(url, method, json, modules),

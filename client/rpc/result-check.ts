@@ -6,7 +6,19 @@
 import { isChainId } from '../../ledger/types/ids.ts';
 import type { MethodName, Methods } from '../api.ts';
 import type { ModuleClients } from '../module.ts';
-import { boolean, type Check, isObject, list, nullable, number, object, successions, text, time } from './checks.ts';
+import {
+  boolean,
+  type Check,
+  isObject,
+  list,
+  nullable,
+  number,
+  object,
+  page,
+  successions,
+  text,
+  time,
+} from './checks.ts';
 
 const CHECKS: Partial<Record<MethodName, Check>> = {
   chain_getStatus: object({
@@ -31,6 +43,7 @@ const CHECKS: Partial<Record<MethodName, Check>> = {
   tx_get: object({ raw: text }),
   tx_getProof: object({ bundle: text }),
   state_getProof: object({ bundle: text }),
+  kv_getHistory: page(object({ transaction: text })),
   account_get: object({
     member: nullable(text),
     roles: list(text),

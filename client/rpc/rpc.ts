@@ -141,8 +141,8 @@ const CONNECT_ERRORS = [
 const ONE_NETWORK_HINT = 'give a client only nodes of one network, and create a new client for a new network';
 
 /**
- * Creates a client. `modules` must include every module whose methods it will call, as they say what is private and
- * how results are checked. Throws a `FaultError` with the code BAD_URL if a URL is invalid.
+ * Creates a client. `modules` must include the client of every module that has one and whose methods it will call:
+ * they say what is private, and how results are checked. Throws a `FaultError` with the code BAD_URL if a URL is invalid.
  */
 export function createRpc(options: RpcOptions, modules: ModuleClients): Rpc {
   const { timeoutMs = TIMEOUT_MS, retryTimeoutMs = RETRY_TIMEOUT_MS, shouldBatch = true } = options;

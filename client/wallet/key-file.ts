@@ -12,7 +12,7 @@ import { keyTypeOf, parsePublicKey, publicKeyText } from '../../ledger/crypto/ke
 import { type Address, address, isAddress } from '../../ledger/types/address.ts';
 import { type Bytes, fromHex, toHex, utf8 } from '../../ledger/types/bytes.ts';
 import { decode, encode, fixed, struct, type TypeOf, text, uint, union } from '../../ledger/types/codec.ts';
-import { err, type Fault, FaultError, ok, type Result } from '../../ledger/types/errors.ts';
+import { err, type Fault, FaultError, ok, orNull, type Result } from '../../ledger/types/errors.ts';
 import { type PublicKey, publicKey } from '../../ledger/types/ids.ts';
 import { objectOf, tryParseJson } from '../rpc/untrusted-json.ts';
 import type { Entropy } from './entropy.ts';
@@ -222,11 +222,7 @@ export async function decryptKeys(contents: string, passphrase: string): Promise
 
 /** Decrypts `ciphertext`; null if the key is wrong or the data was changed. */
 function decrypt(key: Bytes, nonce: Bytes, authenticated: Bytes, ciphertext: Bytes): Bytes | null {
-  try {
-    return xchacha20poly1305(key, nonce, authenticated).decrypt(ciphertext);
-  } catch {
-    return null;
-  }
+  return orNull(() => xchacha20poly1305(key, nonce, authenticated).decrypt(ciphertext));
 }
 
 /** Restores the wallet, and checks it against the clear fields of the file. */

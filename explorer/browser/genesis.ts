@@ -5,7 +5,7 @@ import { parseGenesis } from '../../ledger/genesis/file.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
 import { type TrustedGenesis, trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { type Bytes, fromUtf8, utf8 } from '../../ledger/types/bytes.ts';
-import { err, type Fault, ok, type Result } from '../../ledger/types/errors.ts';
+import { err, type Fault, ok, orNull, type Result } from '../../ledger/types/errors.ts';
 
 export interface Anchor {
   readonly genesis: TrustedGenesis;
@@ -37,11 +37,7 @@ export async function download(address: string): Promise<Result<Bytes, Fault>> {
 
 /** The reader may have blocked the storage, and a large genesis does not fit in. */
 function withStorage<T>(use: (storage: Storage) => T): T | null {
-  try {
-    return use(localStorage);
-  } catch {
-    return null;
-  }
+  return orNull(() => use(localStorage));
 }
 
 let anchor: Promise<Result<Anchor, Fault>> | null = null;

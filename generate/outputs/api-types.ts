@@ -1,7 +1,9 @@
 /** Writes client/api.ts. Inferred types would make applications depend on valibot, and deep ones decay to `any`. */
+
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import type * as v from 'valibot';
+import { consistencyParam } from '../../node/rpc/consistency.ts';
 import type { Method } from '../../node/rpc/method.ts';
 import { structureOf } from '../../node/rpc/openrpc/structure.ts';
 import { annotationsOf } from '../../server/schemas.ts';
@@ -40,6 +42,9 @@ export interface Page<T> {
 type Method<P, R> = { readonly params: P; readonly result: R };
 type None = Readonly<Record<string, never>>;
 `;
+
+/** Every method that reads the ledger has it. */
+const CONSISTENCY: Field = { name: 'consistency', schema: consistencyParam.wrapped, isOptional: true };
 
 function comment(text: string | undefined): string {
   if (text === undefined) return '';
@@ -91,8 +96,10 @@ function declaration([name, schema]: readonly [string, v.GenericSchema]): string
 }
 
 function methodLine(method: Method): string {
-  const own = ownParamsOf(method);
-  const params = [own.length > 0 ? bodyOf(own, 'param') : [], isPaged(method) ? 'PageRequest' : []].flat();
+  const declared = ownParamsOf(method);
+  const own = declared.filter(({ schema }) => schema !== CONSISTENCY.schema);
+  const shared = [isPaged(method) ? 'PageRequest' : [], own.length < declared.length ? 'ReadRequest' : []].flat();
+  const params = [own.length > 0 ? bodyOf(own, 'param') : [], shared].flat();
   const key = /^\w+$/.test(method.name) ? method.name : `'${method.name}'`;
   const type = `Method<${params.join(' & ') || 'None'}, ${typeOf(method.result)}>`;
   return `${comment(method.summary)}readonly ${key}: ${type};`;
@@ -104,6 +111,7 @@ const table = (doc: string, name: string, lines: readonly string[]): string =>
 export function files(): GeneratedFiles {
   const source = [
     HEAD,
+    `interface ReadRequest ${bodyOf([CONSISTENCY], 'param')}`,
     ...[...namedTypes([...METHODS.flatMap(schemasOf), ...TOPICS.map(({ item }) => item)])].map(declaration),
     table(
       'The parameters and the result of each method.',

@@ -48,3 +48,12 @@ export function unwrap<T>(result: Result<T, Fault>): T {
   if (!result.ok) throw new FaultError(result.error);
   return result.value;
 }
+
+/** Returns null if `attempt` throws. For what may be missing, damaged or denied, where the reason does not matter. */
+export function orNull<T>(attempt: () => T): T | null {
+  try {
+    return attempt();
+  } catch {
+    return null;
+  }
+}

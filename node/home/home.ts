@@ -1,4 +1,5 @@
 /** A node's home directory: its configuration, the genesis of its network and its keys. */
+
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { publicKeyOf } from '#crypto';
@@ -8,7 +9,7 @@ import { disableWasm } from '../../ledger/crypto/native.ts';
 import type { SecretKey } from '../../ledger/crypto/port.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
 import type { Genesis } from '../../ledger/genesis/genesis.ts';
-import { type Fault, FaultError, unwrap } from '../../ledger/types/errors.ts';
+import { type Fault, FaultError, orNull, unwrap } from '../../ledger/types/errors.ts';
 import type { Millis, NodeId } from '../../ledger/types/ids.ts';
 import { loadKey, loadKeyFile } from '../../server/key-file.ts';
 import { checkEngine } from '../engines.ts';
@@ -165,11 +166,7 @@ export function saveFault(home: string, error: unknown): void {
 export const clearFault = (home: string): void => rmSync(faultPath(home), { force: true });
 
 export function lastFault(home: string): (Fault & { readonly time: string }) | null {
-  try {
-    return JSON.parse(readFileSync(faultPath(home), 'utf8'));
-  } catch {
-    return null;
-  }
+  return orNull(() => JSON.parse(readFileSync(faultPath(home), 'utf8')));
 }
 
 /** Loads a genesis file. Throws GENESIS_UNREADABLE and the faults of `parseGenesis` and `checkEngine`. */

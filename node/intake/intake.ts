@@ -1,5 +1,6 @@
 /** Takes transactions from clients and peers, and answers each with what the pipeline has decided. */
 
+import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import { checkForm, openEnvelope } from '../../ledger/admission.ts';
 import { transactionSigningBytes } from '../../ledger/crypto/ids.ts';
 import type { RecoverableSignature } from '../../ledger/crypto/port.ts';
@@ -13,7 +14,6 @@ import type { Coroutine } from '../../ledger/types/support/coroutine.ts';
 import { encodeTransaction, type IdentifiedTransaction } from '../../ledger/types/transaction.ts';
 import { fault, refusalFault } from '../../server/errors.ts';
 import type { CallerId } from '../../server/scheduling/caller.ts';
-import { toBase64 } from '../json.ts';
 import type { Verdict } from '../network/transport.ts';
 import { type Verification, verifyTransactions } from '../signatures/client-signatures.ts';
 import { clientSource, decodeBatch, type Entry, peerSource } from './batch.ts';

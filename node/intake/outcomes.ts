@@ -4,6 +4,7 @@
  * or this node may not have fetched it yet.
  */
 
+import { formatTimestamp } from '../../client/text/timestamp.ts';
 import type { OutcomeOf } from '../../client/transactions/outcome.ts';
 import {
   type AdmissionContext,
@@ -20,7 +21,7 @@ import type { Millis, TransactionId } from '../../ledger/types/ids.ts';
 import type { FinalReceipt } from '../../ledger/types/receipt.ts';
 import { type IdentifiedTransaction, summaryOf } from '../../ledger/types/transaction.ts';
 import { fault, type LedgerRefusal, refusalFault } from '../../server/errors.ts';
-import { createPageLimiter, duplicateFault, formatTimestamp } from '../json.ts';
+import { createPageLimiter, duplicateFault } from '../json.ts';
 
 export type Admission =
   /**

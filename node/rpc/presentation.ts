@@ -3,6 +3,8 @@
  * strings, and times to RFC 3339 in UTC with milliseconds.
  */
 
+import { formatTimestamp } from '../../client/text/timestamp.ts';
+import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import type { Rules } from '../../ledger/admission.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { installedSchemaOf } from '../../ledger/module/installed.ts';
@@ -20,7 +22,6 @@ import type {
   transactionObject,
   ValueOf,
 } from '../../server/schemas.ts';
-import { formatTimestamp, toBase64 } from '../json.ts';
 
 export function presentHeader(header: Header): ValueOf<typeof headerObject> {
   return {

@@ -5,10 +5,6 @@ import type { Tls } from '../auth/tls.ts';
 import type { Scheduler } from '../scheduling/scheduler.ts';
 import { scheduleInput, UNBUFFERED } from './scheduled-socket.ts';
 
-export { checkOrigin } from './origin-check.ts';
-export { discardBody } from './request-body.ts';
-export { isPipelined } from './response.ts';
-
 /** Creates a server that parses its input in slices. */
 export function createPlainServer(
   options: ServerOptions,

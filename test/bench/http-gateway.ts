@@ -1,7 +1,7 @@
 /** Callers that each make a payment under a name of its own and wait for it: through the gateway, and with the library. */
 import { dirname } from 'node:path';
 import { rpcClient } from '../../app/client.ts';
-import { sendOperations } from '../../client/idempotency/send.ts';
+import { sendOperations } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';

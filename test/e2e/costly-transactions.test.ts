@@ -1,7 +1,7 @@
 /** One member sends what would stall or fill a network, and another keeps paying. */
 import { expect, it } from 'vitest';
 import { startTestNetwork } from '../../app/testing.ts';
-import { sendOperations } from '../../client/idempotency/send.ts';
+import { sendOperations } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { capture } from '../../modules/supply/rules/capture.ts';

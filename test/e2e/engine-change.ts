@@ -7,6 +7,7 @@ import { logPath } from '../../cli/network/process.ts';
 import { sendTransaction } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { parseGenesis } from '../../ledger/genesis/file.ts';
+import { fromBase64 } from '../../ledger/module/json.ts';
 import { verifyProof } from '../../ledger/proof/proof.ts';
 import { trustedGenesis } from '../../ledger/proof/trusted-genesis.ts';
 import { put } from '../../ledger/system/kv/put.ts';
@@ -15,7 +16,6 @@ import { proposeEngine } from '../../ledger/system/validators/propose-engine.ts'
 import { proposeParameters } from '../../ledger/system/validators/propose-parameters.ts';
 import type { VotableEngine } from '../../ledger/types/epoch.ts';
 import { unwrap } from '../../ledger/types/errors.ts';
-import { fromBase64 } from '../../node/json.ts';
 import { sized } from '../support/long.ts';
 import { createVoters, declarationsAt } from '../support/voters.ts';
 import { eventually } from '../support/wait-until.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { sendOperations } from '../../client/idempotency/send.ts';
 import { followAccount } from '../../client/reading/account-stream.ts';
+import { sendOperations } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { unwrap } from '../../ledger/types/errors.ts';

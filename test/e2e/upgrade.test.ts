@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { rpcClient } from '../../app/client.ts';
 import { runningPid, stopNode } from '../../cli/network/process.ts';
 import { openWallet } from '../../cli/wallet/store.ts';
-import { sendOperations } from '../../client/idempotency/send.ts';
+import { sendOperations } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { RULES_VERSION_MAX } from '../../ledger/rules-version.ts';
 import { check } from '../../ledger/system/kv/check.ts';

@@ -15,7 +15,7 @@ import { rpcClient } from '../../app/client.ts';
 import { choosePorts } from '../../cli/network/ports.ts';
 import { readiness } from '../../cli/network/readiness.ts';
 import { LAUNCHER } from '../../cli/package-paths.ts';
-import { sendOperations } from '../../client/idempotency/send.ts';
+import { sendOperations } from '../../client/transactions/send.ts';
 import { operationOf } from '../../client/transactions/transaction.ts';
 import { createVaultKey, findVaultKey, Vault } from '../../client/vault/index.ts';
 import { decryptKeys } from '../../client/wallet/key-file.ts';

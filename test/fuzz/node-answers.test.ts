@@ -1,8 +1,8 @@
 /** Fuzzes the client library with wrong answers of nodes: it may return or throw a fault, but no other error. */
 import { expect, it } from 'vitest';
 import { rpcClient } from '../../app/client.ts';
-import { sendOperations } from '../../client/idempotency/send.ts';
 import type { Rpc } from '../../client/rpc/rpc.ts';
+import { sendOperations } from '../../client/transactions/send.ts';
 import { below, type Rng, rng } from '../../consensus/rng.ts';
 import { transfer } from '../../ledger/system/tokens/transfer.ts';
 import { FaultError } from '../../ledger/types/errors.ts';

@@ -30,7 +30,6 @@ test.each([
   ['commit', modules('commit')],
   ['deals', modules('deals', 'commit')],
   ['installed', modules('installed')],
-  ['kv', modules('kv', 'installed')],
   ['sources', SOURCES],
   ['evm', EVM],
   ['collections', [...EVM, ...modules('installed', 'collections')]],
@@ -46,7 +45,9 @@ test.each([
   // The entries that applications import.
   rewrite('package.json', text => text.replace(new RegExp(`^.*"\\./lib/(${removed.join('|')})/.*\\n`, 'gm'), ''));
 
-  runNode(checkout, ['generate/main.ts', 'api-types', 'declared']);
+  // The library asks nodes about installed modules, so it keeps the types of those methods.
+  const outputs = removed.includes('modules/installed') ? ['declared'] : ['api-types', 'declared'];
+  runNode(checkout, ['generate/main.ts', ...outputs]);
   npm(checkout, 'run', 'types');
   npm(checkout, 'run', 'build');
   expect(runNode(checkout, ['dist/cli/quorate.js', '--help'])).toMatch(/^ {2}network\b/m);

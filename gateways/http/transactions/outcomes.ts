@@ -2,6 +2,7 @@
  * Gives each idempotency key one outcome, which is kept on the ledger alone: see README.md. The value of the key is
  * the hash of the request if that took effect, and the hash and the id of the transaction if it was refused.
  */
+
 import type { FinalReceipt, KeyValue, KnownTransaction, TransactionJson } from '../../../client/api.ts';
 import {
   claimKey,
@@ -13,13 +14,13 @@ import {
 } from '../../../client/idempotency/idempotency.ts';
 import { valueIfAny } from '../../../client/rpc/node-faults.ts';
 import { type Rpc, readingLocally } from '../../../client/rpc/rpc.ts';
-import { type Sending, sendOnce } from '../../../client/transactions/sender.ts';
+import { submitUntilFinal } from '../../../client/transactions/submit.ts';
 import { signOperations } from '../../../client/transactions/transaction.ts';
 import { decodeResponseBase64 } from '../../../client/transactions/transaction-file.ts';
 import { type Signatory, waitingAtMost } from '../../../client/wallet/signing-key.ts';
 import { put } from '../../../ledger/system/kv/put.ts';
 import { type Bytes, concatBytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
-import { type Fault, FaultError, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
+import { type Fault, FaultError, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import { HASH_LENGTH } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { fault } from '../../../server/errors.ts';
@@ -190,15 +191,9 @@ export class Outcomes {
   async #send(operations: readonly Operation[], onSent?: (id: string) => void): Promise<FinalReceipt> {
     const { ledger, wallet, stopped } = this.#ports;
     const key = waitingAtMost(wallet.key, { timeoutMs: VAULT_WAIT_MS });
-    const sending: Sending = {
-      status: ok(await ledger.status()),
-      sign: status => signOperations(status, { address: wallet.address, key }, operations),
-      onSubmit({ transaction }) {
-        onSent?.(transaction.id);
-        return { signal: stopped };
-      },
-    };
-    return unwrap((await sendOnce(ledger.rpc, { sender: wallet.address, operations }, sending)).outcome);
+    const transaction = await signOperations(await ledger.status(), { address: wallet.address, key }, operations);
+    onSent?.(transaction.id);
+    return unwrap(await submitUntilFinal(ledger.rpc, transaction, { signal: stopped }));
   }
 
   async #transaction(id: string): Promise<ReturnType<typeof finalOf>> {

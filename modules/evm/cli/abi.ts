@@ -1,4 +1,5 @@
 /** Encodes and decodes by Solidity's ABI, with viem. Import it dynamically: most commands never need it. */
+
 import {
   type Abi,
   type AbiFunction,
@@ -13,6 +14,7 @@ import {
   toFunctionSignature,
 } from 'viem';
 import { type Fields, usageError } from '../../../cli/module.ts';
+import { orNull } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import { encodeArguments, type ReadAddress } from '../abi/arguments.ts';
 import { parametersIn, typesOf } from '../abi/parameters.ts';
@@ -50,7 +52,7 @@ export function findFunction(
   const all = (abi as Abi).filter(item => item.type === 'function');
   const signature = `${abiHint}, or a signature such as 'balanceOf(address) returns (uint256)'`;
   if (wanted.includes('(')) {
-    const given = attempt(() => parseAbiItem(`function ${wanted.replace(/^function /, '')}` as string) as AbiFunction);
+    const given = orNull(() => parseAbiItem(`function ${wanted.replace(/^function /, '')}` as string) as AbiFunction);
     const spelled = given === null ? wanted.replaceAll(' ', '') : toFunctionSignature(given);
     const found = given?.outputs.length ? given : (all.find(item => toFunctionSignature(item) === spelled) ?? given);
     if (found === null) throw usageError(`${wanted} is not the signature of a function`, signature);
@@ -81,25 +83,16 @@ export function encodeDeployment(abi: Items, code: Hex, given: readonly string[]
 const plain = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value ?? null, (_, part) => (/^(bigint|number)$/.test(typeof part) ? String(part) : part)));
 
-/** Returns null if the library refuses its input. */
-function attempt<T>(decode: () => T): T | null {
-  try {
-    return decode();
-  } catch {
-    return null;
-  }
-}
-
 /** One value, or a list of several. The bytes as they are if the ABI does not describe them. */
 export function decodeResult({ outputs }: AbiFunction, output: Hex): unknown {
-  const values = outputs.length === 0 ? null : attempt(() => decodeAbiParameters(outputs, output));
+  const values = outputs.length === 0 ? null : orNull(() => decodeAbiParameters(outputs, output));
   if (values === null) return output === '0x' ? null : output;
   return plain(values.length === 1 ? values[0] : values);
 }
 
 /** A custom error, a reason or a panic, as it would be written in Solidity. */
 export function revertText(abi: Items, data: Hex): string {
-  const error = attempt(() => decodeErrorResult({ abi: abi as Abi, data }));
+  const error = orNull(() => decodeErrorResult({ abi: abi as Abi, data }));
   if (error === null) return data === '0x' ? 'no reason' : data;
   return `${error.errorName}(${JSON.stringify(plain(error.args ?? [])).slice(1, -1)})`;
 }
@@ -107,7 +100,7 @@ export function revertText(abi: Items, data: Hex): string {
 export function decodeLog(abi: Items, log: RecordedLog): Fields {
   const { address, topics, data } = log;
   const known = [abi, ERC20].map(items =>
-    attempt(() => decodeEventLog({ abi: items as Abi, topics: topics as [Hex], data })),
+    orNull(() => decodeEventLog({ abi: items as Abi, topics: topics as [Hex], data })),
   );
   const event = known.find(each => each !== null);
   return event ? { address, event: event.eventName, arguments: plain(event.args ?? {}) } : { address, topics, data };

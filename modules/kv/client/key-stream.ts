@@ -5,7 +5,6 @@ import { joinPages } from '../../../client/reading/pages.ts';
 import { createRpc } from '../../../client/rpc/rpc.ts';
 import { type SubscribeOptions, subscribe } from '../../../client/rpc/subscribe.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
-import { kvClient } from './module.ts';
 
 /** A value that a key had when {@link followKeys} began, or a change since then. */
 export interface FollowedValue extends Omit<KeyValue, 'member' | 'value'> {
@@ -29,7 +28,7 @@ export async function* followKeys(
   const known = new Map<string, number>();
   let start = options;
   if (options.from === undefined) {
-    const rpc = createRpc({ urls, authToken: options.authToken }, [kvClient]);
+    const rpc = createRpc({ urls, authToken: options.authToken }, []);
     // Begin with the block after this one, so that no change during the following calls is missed.
     const { genesisId, finalHeight } = unwrap(await rpc.call('chain_getStatus', {}, options));
     start = { genesisId, ...options, from: `${finalHeight + 1}:0` };

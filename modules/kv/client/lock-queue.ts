@@ -8,12 +8,12 @@
  */
 
 import type { KeyValue } from '../../../client/api.ts';
-import { sendOperations } from '../../../client/idempotency/send.ts';
 import { firstItems } from '../../../client/reading/pages.ts';
 import { type AuthOptions, parseNodeUrl } from '../../../client/rpc/node-url.ts';
 import type { CallOptions, Rpc } from '../../../client/rpc/rpc.ts';
 import { subscribe } from '../../../client/rpc/subscribe.ts';
 import { pause, startTimer } from '../../../client/rpc/timer.ts';
+import { sendOperations } from '../../../client/transactions/send.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Signatory } from '../../../client/wallet/signing-key.ts';
 import { remove } from '../../../ledger/system/kv/delete.ts';

@@ -21,7 +21,6 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import { isUncontended, type Turn, Waiter } from './lock-queue.ts';
-import { kvClient } from './module.ts';
 
 export interface LockOptions extends AuthOptions {
   /** URLs of nodes of the network, at least one. */
@@ -98,7 +97,7 @@ const LATE_ATTEMPTS_MAX = 3;
  */
 export async function acquireLock(key: string, options: LockOptions): Promise<Result<Lock, Fault>> {
   if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
-  const rpc = options.rpc ?? createRpc(options, [kvClient]);
+  const rpc = options.rpc ?? createRpc(options, []);
   const isFree = await isUncontended(rpc, key, options.signal);
   if (!isFree.ok) return isFree;
   const taken = isFree.value ? await takeNow(rpc, key, options) : null;
@@ -150,7 +149,7 @@ export async function tryAcquireLock(
   options: Omit<LockOptions, 'onWaiting'>,
 ): Promise<Result<Lock | null, Fault>> {
   if (!(options.ttlMs >= LOCK_TTL_MS_MIN)) return err(belowMinimumFault(options.ttlMs));
-  const rpc = options.rpc ?? createRpc(options, [kvClient]);
+  const rpc = options.rpc ?? createRpc(options, []);
   // Reading first is free, whereas a refused transaction stays on the ledger.
   const held = await rpc.call('kv_get', { key }, options.signal && { signal: options.signal });
   if (held.ok) return ok(null);

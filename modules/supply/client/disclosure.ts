@@ -2,9 +2,11 @@
  * Disclosures as in SD-JWT (RFC 9901, §4.2): a salt, a name and a value as base64url. Their digest reveals nothing
  * about them, because nobody can guess the salt.
  */
+
 import { base64urlnopad } from '@scure/base';
 import { sha256 } from '#crypto';
 import { utf8 } from '../../../ledger/types/bytes.ts';
+import { orNull } from '../../../ledger/types/errors.ts';
 import { isJsonArray, type Json, parseJson, writeJson } from '../../../ledger/types/json.ts';
 
 export interface Disclosure {
@@ -32,9 +34,5 @@ export function parseDisclosure(text: string): Disclosure | null {
 }
 
 export function fromBase64Url(text: string): Uint8Array | null {
-  try {
-    return base64urlnopad.decode(text);
-  } catch {
-    return null;
-  }
+  return orNull(() => base64urlnopad.decode(text));
 }

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { ACCOUNT_PREFIX } from '../../../ledger/system/members/account.ts';
 import { hasAny, holdingOf, tokens } from '../../../ledger/system/tokens/token.ts';
 import { type Address, isAddress } from '../../../ledger/types/address.ts';
@@ -20,7 +21,6 @@ import {
   tokenText,
   type ValueOf,
 } from '../../../server/schemas.ts';
-import { formatTimestamp } from '../../json.ts';
 import { accountRecordObject, accountRecordOf } from '../accounts.ts';
 import { HISTORY_COST, HISTORY_ERRORS, HISTORY_NOTE, historyObject, historyPage, historyParams } from '../history.ts';
 import { type Method, method } from '../method.ts';

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { RESPONSE_BYTES_MAX } from '../../../client/rpc/response-size.ts';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { receiptBytes } from '../../../ledger/budget/measure.ts';
 import { LIMITS_DEFAULT } from '../../../ledger/genesis/genesis.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
@@ -31,7 +32,6 @@ import {
   type ValueOf,
 } from '../../../server/schemas.ts';
 import { VERSION } from '../../../server/version.ts';
-import { formatTimestamp } from '../../json.ts';
 import { UNINDEXED_MAX } from '../../storage/indexes/non-empty-blocks.ts';
 import { historyObject } from '../history.ts';
 import { tooLarge } from '../json-rpc.ts';

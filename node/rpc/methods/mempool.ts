@@ -1,7 +1,7 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { ok } from '../../../ledger/types/errors.ts';
 import { countNumber, named, note, nullable, timeText } from '../../../server/schemas.ts';
-import { formatTimestamp } from '../../json.ts';
 import { type Method, method } from '../method.ts';
 import type { PoolReader } from '../ports.ts';
 

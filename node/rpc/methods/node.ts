@@ -1,4 +1,6 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import type { Evidence, Status } from '../../../consensus/core.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { RULES_VERSION_MAX } from '../../../ledger/rules-version.ts';
@@ -23,7 +25,6 @@ import {
 } from '../../../server/schemas.ts';
 import { VERSION } from '../../../server/version.ts';
 import { LOG_LEVELS } from '../../home/settings.ts';
-import { formatTimestamp, toBase64 } from '../../json.ts';
 import type { LogLevel } from '../../log/log.ts';
 import type { MemberRecord } from '../../membership/membership.ts';
 import { MEMBER_STATES } from '../../membership/state.ts';

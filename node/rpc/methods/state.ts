@@ -1,8 +1,8 @@
 import * as v from 'valibot';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import { fault, responseBacklogFull } from '../../../server/errors.ts';
 import { base64Text, extended, heightNumber, note, nullable, stateKeyText } from '../../../server/schemas.ts';
-import { toBase64 } from '../../json.ts';
 import { JOURNAL_BYTES_MAX } from '../../limits.ts';
 import { PageTooLarge } from '../../storage/level/checked-page.ts';
 import { readVersion, recentHeight, resolveVersion } from '../history.ts';

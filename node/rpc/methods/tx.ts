@@ -1,5 +1,8 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import type { OutcomeOf } from '../../../client/transactions/outcome.ts';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
@@ -24,7 +27,7 @@ import {
   transactionObject,
 } from '../../../server/schemas.ts';
 import type { Admission } from '../../intake/outcomes.ts';
-import { duplicateFault, formatTimestamp, fromBase64, presentFinalReceipt, toBase64 } from '../../json.ts';
+import { duplicateFault, presentFinalReceipt } from '../../json.ts';
 import { type CallContext, type Method, method } from '../method.ts';
 import type { ChainReader, PoolReader, Prover, Submitter } from '../ports.ts';
 import type { KnownOperations } from '../presentation.ts';

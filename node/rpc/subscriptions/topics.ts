@@ -1,6 +1,7 @@
 /** The topics of subscriptions: which items a final block has for each topic, and which of them match a filter. */
 
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import type { OutcomeOf } from '../../../client/transactions/outcome.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
@@ -21,7 +22,6 @@ import {
   transactionIdText,
   type ValueOf,
 } from '../../../server/schemas.ts';
-import { formatTimestamp } from '../../json.ts';
 import type { ChainReader } from '../ports.ts';
 import { presentHeader } from '../presentation.ts';
 import type { ConcernsFilter } from './concerns-filter.ts';

@@ -81,7 +81,7 @@ export async function runGateway(
   const stop = running.adopt(new AbortController(), controller => controller.abort(STOPPED));
   const wallet = await openSignatory(context, options.wallet, { ...options, timeout: Number.POSITIVE_INFINITY });
   const { pin } = await pinWallet(context, options);
-  const rpc = createRpc({ urls, pin }, []);
+  const rpc = createRpc({ urls, pin }, context.clients);
   const wanted = accessOf(options);
   const namespace = await openNamespace({ rpc, wallet, name, protocol, access: wanted, stop, onFault, output });
   if (options.writers !== undefined && accessText(wanted) !== accessText(namespace.access))

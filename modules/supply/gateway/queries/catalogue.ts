@@ -11,7 +11,7 @@ import { BIZ_STEP, DISPOSITION, type Vocabulary, wordUri } from '../../rules/epc
 import { unavailable } from '../http/answer.ts';
 import { PER_PAGE_MAX } from '../http/pages.ts';
 import type { Store } from '../store.ts';
-import type { Ledger } from './follow.ts';
+import type { EventFeed } from './follow.ts';
 import { objectAt } from './repository.ts';
 
 interface List {
@@ -44,7 +44,7 @@ function membersIn(event: JsonObject, { vocabulary, valueIn }: List): readonly s
   return word === null || word.startsWith(vocabulary.base) ? [] : [word];
 }
 
-export function createCatalogue(store: Store, ledger: Ledger, stopped: AbortSignal): Catalogue {
+export function createCatalogue(store: Store, ledger: EventFeed, stopped: AbortSignal): Catalogue {
   const progress = store.table<Millis>('progress');
   const everything = { params: new URLSearchParams({ perPage: String(PER_PAGE_MAX) }), extensions: '' };
   let reading: Promise<void> | null = null;

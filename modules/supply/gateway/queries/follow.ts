@@ -36,8 +36,11 @@ export const timeText = (time: Millis): string => new Date(time).toISOString();
 
 export const recordTimeOf = (event: JsonObject): Millis => Date.parse(event.get('recordTime') as string);
 
-/** All subscriptions share one, and with it their requests to the nodes. */
-export class Ledger {
+/**
+ * The recorded events that match a standing query, in order. All subscriptions share one feed,
+ * and with it their requests to the nodes.
+ */
+export class EventFeed {
   readonly #follower: Follower;
   readonly #repository: Repository;
   #known: Newest | null = null;
@@ -122,7 +125,7 @@ export class Ledger {
 }
 
 /** The nodes answer the queries, so the gateway can follow rules that it does not know. */
-export function followLedger(rpc: Rpc, repository: Repository, signal: AbortSignal): Ledger {
+export function followLedger(rpc: Rpc, repository: Repository, signal: AbortSignal): EventFeed {
   const follower = new Follower({ rpc, follow: true, signal, retryTimeoutMs: RETRY_TIMEOUT_MS, acceptsAnyRules: true });
-  return new Ledger(follower, repository);
+  return new EventFeed(follower, repository);
 }

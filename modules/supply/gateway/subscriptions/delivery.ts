@@ -9,7 +9,7 @@ import type { Millis } from '../../../../ledger/types/ids.ts';
 import { writeJson } from '../../../../ledger/types/json.ts';
 import { Refusal } from '../http/answer.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
-import { type Batch, type BlockMark, type Ledger, recordTimeOf, type StandingQuery } from '../queries/follow.ts';
+import { type Batch, type BlockMark, type EventFeed, recordTimeOf, type StandingQuery } from '../queries/follow.ts';
 import { type NamedQuery, paramsOf } from '../queries/named-query.ts';
 import { resultsOf } from '../queries/results.ts';
 import { type Controls, nextRun } from './controls.ts';
@@ -34,7 +34,7 @@ export interface Subscription extends Controls, Progress {
 }
 
 export interface DeliveryPorts {
-  readonly ledger: Ledger;
+  readonly ledger: EventFeed;
   /**
    * Resolves when the subscriber has the text. A {@link NotTaken} with status 413, or a timeout, asks for smaller
    * batches.

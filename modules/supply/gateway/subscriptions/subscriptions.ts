@@ -7,7 +7,7 @@ import { compareText } from '../../../../ledger/types/bytes.ts';
 import type { Refusal } from '../http/answer.ts';
 import type { EpcFormat } from '../http/negotiation.ts';
 import type { Channel } from '../http/websocket.ts';
-import { type Ledger, timeText } from '../queries/follow.ts';
+import { type EventFeed, timeText } from '../queries/follow.ts';
 import type { NamedQuery } from '../queries/named-query.ts';
 import type { Table } from '../store.ts';
 import type { AllowedHosts } from './allowed-hosts.ts';
@@ -22,7 +22,7 @@ export type WebhookView = ReturnType<typeof viewOf>;
 
 interface SubscriptionPorts {
   readonly webhooks: Table<Webhook>;
-  readonly ledger: Ledger;
+  readonly ledger: EventFeed;
   readonly allowedHosts: AllowedHosts;
   onSubscription(subscriptionID: string, error: string | null): void;
   readonly stopped: AbortSignal;

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { publicKeyOf } from '#crypto';
 import { rpcClient } from '../../../../app/client.ts';
-import { type SendOptions, sendOperations } from '../../../../client/idempotency/send.ts';
+import { type SendOptions, sendOperations } from '../../../../client/transactions/send.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../../../client/transactions/transaction-file.ts';
 import { accountAddress } from '../../../../ledger/crypto/keys.ts';

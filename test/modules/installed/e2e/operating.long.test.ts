@@ -10,13 +10,13 @@ import { plannedAddress } from '../../../../cli/network/plan.ts';
 import { spawnNode } from '../../../../cli/network/process.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
 import { createTransactionBody, signTransaction } from '../../../../client/transactions/transaction.ts';
+import { toBase64 } from '../../../../client/transactions/transaction-file.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import { encodeTransaction } from '../../../../ledger/types/transaction.ts';
 import { bundleFile } from '../../../../modules/installed/bundle/folder.ts';
 import { withStore } from '../../../../node/audit/stopped-node.ts';
 import { makeSuccession } from '../../../../node/audit/succession.ts';
 import { loadHome } from '../../../../node/home/home.ts';
-import { toBase64 } from '../../../../node/json.ts';
 import { STALL_HEARTBEATS } from '../../../../node/limits.ts';
 import { expectRefusal, runCommand } from '../../../e2e/command-line.ts';
 import {

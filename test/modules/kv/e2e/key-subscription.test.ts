@@ -1,8 +1,8 @@
 import * as v from 'valibot';
 import { expect, it } from 'vitest';
 import type { Filter } from '../../../../client/api.ts';
-import { sendOperations } from '../../../../client/idempotency/send.ts';
 import { subscribe } from '../../../../client/rpc/subscribe.ts';
+import { sendOperations } from '../../../../client/transactions/send.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { remove } from '../../../../ledger/system/kv/delete.ts';
 import { put } from '../../../../ledger/system/kv/put.ts';

@@ -1,8 +1,8 @@
 import { expect, it, type TestContext, vi } from 'vitest';
 import { rpcClient } from '../../../../app/client.ts';
-import { sendOperations } from '../../../../client/idempotency/send.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { pause } from '../../../../client/rpc/timer.ts';
+import { sendOperations } from '../../../../client/transactions/send.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { remove } from '../../../../ledger/system/kv/delete.ts';
 import { put } from '../../../../ledger/system/kv/put.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { startTestNetwork } from '../../../../app/testing.ts';
-import { sendOperations } from '../../../../client/idempotency/send.ts';
 import type { Rpc } from '../../../../client/rpc/rpc.ts';
+import { sendOperations } from '../../../../client/transactions/send.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
 import { parseTransactionFile } from '../../../../client/transactions/transaction-file.ts';
 import { addPrefix } from '../../../../ledger/system/members/add-prefix.ts';

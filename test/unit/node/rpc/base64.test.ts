@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fromBase64, toBase64 } from '../../../../node/json.ts';
+import { toBase64 } from '../../../../client/transactions/transaction-file.ts';
+import { fromBase64 } from '../../../../ledger/module/json.ts';
 
 /** The simplest implementation that {@link fromBase64} must agree with. */
 function reference(text: string): Uint8Array | null {

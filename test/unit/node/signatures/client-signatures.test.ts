@@ -6,6 +6,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, test, vi } from 'vitest';
 import { publicKeyOf, sign, verifyEach } from '#crypto';
+import { toBase64 } from '../../../../client/transactions/transaction-file.ts';
 import type { Event } from '../../../../consensus/core.ts';
 import { engines } from '../../../../consensus/registry.ts';
 import { createAdmissionContext } from '../../../../ledger/admission.ts';
@@ -34,7 +35,6 @@ import { PEER_SIGNATURES_WAITING_MAX } from '../../../../node/intake/capacity.ts
 import { Intake } from '../../../../node/intake/intake.ts';
 import { REBROADCAST_MS, startRebroadcast } from '../../../../node/intake/rebroadcast.ts';
 import { transactionBatch } from '../../../../node/intake/transaction-batches.ts';
-import { toBase64 } from '../../../../node/json.ts';
 import { VERDICT_RETRY_MS } from '../../../../node/limits.ts';
 import type { Log } from '../../../../node/log/log.ts';
 import { createBuildBudget } from '../../../../node/proposer/build-budget.ts';
