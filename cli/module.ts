@@ -6,9 +6,6 @@
 export { stateFileOf } from '../node/home/imported-state.ts';
 export { checkDirectoryOwner } from '../node/home/owner.ts';
 export { installFile, replaceFile, replaceLargeFile } from '../node/home/replace-file.ts';
-export { needsCredentials, unencryptedFault } from '../server/auth/exposure.ts';
-export { isLoopback } from '../server/endpoint.ts';
-export { openKey } from '../server/key-file.ts';
 export { isForThisHost, type ListenOptions, withListenOptions } from './auth/listen-options.ts';
 export { type Context, contextOf, redactedUrls, rpcOptionText } from './context.ts';
 export type { Examination, ExaminedHome } from './doctor/finding.ts';

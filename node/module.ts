@@ -1,11 +1,11 @@
 /**
  * The node's interface for modules: the only file of `node/` that the `api` and `indexes` of a module may import. A
- * module begins with a {@link ModuleApi}. docs/modules.md explains the parts.
+ * module begins with a {@link ModuleApi}. Schemas and errors are in `server/`.
+ * docs/modules.md explains the parts.
  */
 
 // What a module declares, and the ports that it gets.
 
-export { VERSION } from '../server/version.ts';
 export type { Polling } from './changes/poll.ts';
 export type { ReceiptGuard } from './intake/receipt-guard.ts';
 export type {
@@ -33,37 +33,6 @@ export type { OpenStore, Service, ServicePorts, ServiceStore } from './rpc/servi
 
 // Methods: their parameters, results, pages and histories.
 
-export { formatTimestamp } from '../client/text/timestamp.ts';
-export { toBase64 } from '../client/transactions/transaction-file.ts';
-export { fromBase64 } from '../ledger/module/json.ts';
-export { beginError, JSON_HEADERS } from '../server/http/response.ts';
-export {
-  addressText,
-  amountText,
-  annotated,
-  anyTimeText,
-  base64Text,
-  chainIdText,
-  countNumber,
-  extended,
-  hashText,
-  heightNumber,
-  integer,
-  keyText,
-  named,
-  note,
-  nullable,
-  oneOf,
-  showing,
-  successionObject,
-  text,
-  textLike,
-  timeoutNumber,
-  timeText,
-  tokenText,
-  transactionIdText,
-  type ValueOf,
-} from '../server/schemas.ts';
 export { createPageLimiter } from './json.ts';
 export {
   accountRecordObject,
@@ -108,24 +77,6 @@ export {
 } from './rpc/pagination.ts';
 export { presentValue } from './rpc/presentation.ts';
 
-// Errors.
-
-export {
-  badAddress,
-  cancelled,
-  type ErrorCode,
-  errorObject,
-  fault,
-  invalidValue,
-  LEDGER_REFUSAL,
-  moduleErrors,
-  type NumberedFault,
-  notFinalYet,
-  parameterError,
-  refusalFault,
-  responseBacklogFull,
-} from '../server/errors.ts';
-
 // Subscriptions of another protocol.
 
 export { transactionsWithText } from './rpc/subscriptions/event-texts.ts';
@@ -134,12 +85,6 @@ export { needsWebSocket, tooManySubscriptions } from './rpc/subscriptions/subscr
 
 // Sharing the node's time and memory among callers.
 
-export type { CallerId } from '../server/scheduling/caller.ts';
-export { TokenBucket } from '../server/scheduling/limiter.ts';
-export { Quota } from '../server/scheduling/quota.ts';
-export { createPermits } from '../server/scheduling/scheduler.ts';
-export { sleep } from '../server/scheduling/sleep.ts';
-export type { ModuleWork } from '../server/scheduling/work.ts';
 export { MIB } from './limits.ts';
 export { resumeCall, runInTurn, runSteps, runWork } from './rpc/work.ts';
 

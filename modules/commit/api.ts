@@ -1,29 +1,23 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { Hash } from '../../ledger/types/ids.ts';
+import { entriesPage, type ModuleApi, method, pageObject, pageParams, type StateVersion } from '../../node/module.ts';
+import { badAddress, fault } from '../../server/errors.ts';
 import {
   addressText,
   amountText,
-  badAddress,
-  entriesPage,
-  fault,
-  formatTimestamp,
   hashText,
-  type ModuleApi,
-  method,
   named,
   note,
   nullable,
   oneOf,
-  pageObject,
-  pageParams,
-  type StateVersion,
   textLike,
   timeText,
   tokenText,
   transactionIdText,
-} from '../../node/module.ts';
+} from '../../server/schemas.ts';
 import { records } from './rules/record.ts';
 
 const commitObject = named(

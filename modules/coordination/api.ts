@@ -1,14 +1,12 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../client/text/timestamp.ts';
+import { toBase64 } from '../../client/transactions/transaction-file.ts';
 import type { Bytes } from '../../ledger/types/bytes.ts';
 import { encode } from '../../ledger/types/codec.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { MemberId } from '../../ledger/types/ids.ts';
 import type { LedgerEvent } from '../../ledger/types/receipt.ts';
 import {
-  base64Text,
-  countNumber,
-  fault,
-  formatTimestamp,
   HISTORY_COST,
   HISTORY_ERRORS,
   HISTORY_NOTE,
@@ -20,20 +18,24 @@ import {
   type ModulePorts,
   memberText,
   method,
-  named,
-  note,
   PageTooLarge,
   runInTurn,
   type StateEntry,
   type StateReader,
+} from '../../node/module.ts';
+import { fault } from '../../server/errors.ts';
+import {
+  base64Text,
+  countNumber,
+  named,
+  note,
   showing,
   text,
   textLike,
   timeoutNumber,
   timeText,
-  toBase64,
   transactionIdText,
-} from '../../node/module.ts';
+} from '../../server/schemas.ts';
 import type { Position } from './rules/records.ts';
 import { type Head, heads, log, logPrefix, NAME_FORM, NAME_PATTERN } from './rules/state.ts';
 

@@ -1,37 +1,38 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { isAddress } from '../../ledger/types/address.ts';
 import { err, ok } from '../../ledger/types/errors.ts';
 import type { ChainId, TransactionId } from '../../ledger/types/ids.ts';
 import {
-  addressText,
-  amountText,
-  badAddress,
   type ChainReader,
-  chainIdText,
-  countNumber,
   entriesPage,
-  extended,
-  fault,
-  formatTimestamp,
-  hashText,
   type Method,
   type ModuleApi,
   type ModulePorts,
   method,
+  pageObject,
+  pageParams,
+  type StateVersion,
+} from '../../node/module.ts';
+import { badAddress, fault } from '../../server/errors.ts';
+import {
+  addressText,
+  amountText,
+  chainIdText,
+  countNumber,
+  extended,
+  hashText,
   named,
   note,
   nullable,
   oneOf,
-  pageObject,
-  pageParams,
-  type StateVersion,
   showing,
   successionObject,
   textLike,
   timeText,
   tokenText,
   transactionIdText,
-} from '../../node/module.ts';
+} from '../../server/schemas.ts';
 import { deals, type EndedDeal, endedDeals, escrowsOf, type Payment } from './rules/deal.ts';
 import { openedTerms } from './rules/open.ts';
 import { remoteLedgers } from './rules/remote-ledgers.ts';

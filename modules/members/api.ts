@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { standingOf } from '../../ledger/budget/standing.ts';
 import { nextDayAt } from '../../ledger/budget/use.ts';
 import { configAfter, votedIn } from '../../ledger/chain-config.ts';
@@ -12,32 +13,33 @@ import { isMemberId, isPublicKey } from '../../ledger/types/ids.ts';
 import {
   accountRecordObject,
   accountRecordOf,
-  addressText,
-  countNumber,
   entriesPage,
-  extended,
   findMember,
-  formatTimestamp,
-  keyText,
   type Method,
   type ModuleApi,
   type ModulePorts,
   memberIdText,
   method,
-  named,
-  note,
-  notFinalYet,
-  nullable,
-  oneOf,
   pageObject,
   pageParams,
   readVersion,
   recentHeight,
   rolesList,
   type StateReader,
+} from '../../node/module.ts';
+import { notFinalYet } from '../../server/errors.ts';
+import {
+  addressText,
+  countNumber,
+  extended,
+  keyText,
+  named,
+  note,
+  nullable,
+  oneOf,
   textLike,
   timeText,
-} from '../../node/module.ts';
+} from '../../server/schemas.ts';
 
 const memberObject = named(
   'MemberState',

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../client/text/timestamp.ts';
 import { publicKeyText } from '../../ledger/crypto/keys.ts';
 import { rewardPool, stakingParams } from '../../ledger/system/staking/params.ts';
 import {
@@ -14,32 +15,33 @@ import { isAddress } from '../../ledger/types/address.ts';
 import { err, type Fault, type Result } from '../../ledger/types/errors.ts';
 import { isPublicKey, type PublicKey } from '../../ledger/types/ids.ts';
 import {
-  addressText,
-  amountText,
-  badAddress,
   type CallContext,
   type ChainReader,
-  countNumber,
   entriesPage,
-  extended,
-  formatTimestamp,
-  keyText,
   type Method,
   type ModuleApi,
   memberText,
   method,
-  named,
-  note,
-  oneOf,
   type Page,
   type PageRequest,
   pageObject,
   pageParams,
   type StateReader,
   type StateVersion,
+} from '../../node/module.ts';
+import { badAddress } from '../../server/errors.ts';
+import {
+  addressText,
+  amountText,
+  countNumber,
+  extended,
+  keyText,
+  named,
+  note,
+  oneOf,
   textLike,
   timeText,
-} from '../../node/module.ts';
+} from '../../server/schemas.ts';
 import { validatorsAt } from '../validators/api/sets.ts';
 
 /** Validators of a page that count as one call: reading the stakes of a few takes as long as most calls. */

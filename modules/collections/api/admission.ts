@@ -1,12 +1,14 @@
 /** Who may read and write a collection on this node. No setting changes that. */
 
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import { accounts, senderOf } from '../../../ledger/system/members/account.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { EMPTY } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { MemberId, PublicKey } from '../../../ledger/types/ids.ts';
-import { fault, fromBase64, LEDGER_REFUSAL, type ModulePorts, moduleErrors } from '../../../node/module.ts';
+import type { ModulePorts } from '../../../node/module.ts';
+import { fault, LEDGER_REFUSAL, moduleErrors } from '../../../server/errors.ts';
 import { ACCESS_MS_MAX, readAccess } from '../protocol/access.ts';
 import { type Collection, collections } from '../rules/collection.ts';
 import type { Host } from './host.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { onAbort } from '../../../ledger/types/support/on-abort.ts';
-import { sleep } from '../../../node/module.ts';
+import { sleep } from '../../../server/scheduling/sleep.ts';
 import type { Header } from '../rules/version.ts';
 
 const KEPT_MAX = 10_000;

@@ -1,5 +1,6 @@
 /** The API of collections, and its methods on what the ledger has of them. Anybody may call those. */
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { StateReader as StateView } from '../../../ledger/state/overlay.ts';
 import { unconfirmed } from '../../../ledger/system/members/confirmation.ts';
@@ -8,34 +9,35 @@ import { decodeTrusted } from '../../../ledger/types/codec.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
 import {
-  addressText,
-  chainIdText,
   consistencyParam,
   encodeCursor,
   entriesPage,
-  extended,
   findMember,
-  formatTimestamp,
-  hashText,
-  keyText,
   type Method,
   type ModuleApi,
   memberIdText,
   memberText,
   method,
-  named,
-  note,
   type Page,
   type PageRequest,
   pageObject,
   pageParams,
   type StateEntry,
   type StateReader,
+} from '../../../node/module.ts';
+import {
+  addressText,
+  chainIdText,
+  extended,
+  hashText,
+  keyText,
+  named,
+  note,
   showing,
   text,
   timeText,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { anchorIn, anchorIndex, collectionPrefix, versionPrefix } from '../indexes/anchors.ts';
 import { anchors, type Collection, collections, consents, memberships } from '../rules/collection.ts';
 import { hasFolders } from '../rules/folders.ts';

@@ -1,21 +1,20 @@
 import * as v from 'valibot';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import { concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
+import { type Method, method } from '../../../node/module.ts';
 import {
   base64Text,
   countNumber,
   hashText,
-  type Method,
-  method,
   note,
   nullable,
   text,
   textLike,
   timeoutNumber,
-  toBase64,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { PART_BYTES } from '../protocol/versions.ts';
 import { expire } from '../replication/erasure.ts';
 import { evidenceIn, type Found, historyOf, keysOf, lookUp } from '../replication/queries.ts';

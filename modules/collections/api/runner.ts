@@ -2,7 +2,8 @@
 import { KEYS_ASKED_TOGETHER } from '../../../ledger/rules-version.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { FaultError } from '../../../ledger/types/errors.ts';
-import { cancelled, type ServicePorts } from '../../../node/module.ts';
+import type { ServicePorts } from '../../../node/module.ts';
+import { cancelled } from '../../../server/errors.ts';
 import type { Effect, Task } from '../replication/replica.ts';
 import { type Database, openDatabase } from './database.ts';
 import { withGroups } from './grouping.ts';

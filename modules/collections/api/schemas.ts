@@ -1,22 +1,14 @@
 /** What the methods on private data share. */
 
 import * as v from 'valibot';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import { concatBytes } from '../../../ledger/types/bytes.ts';
 import { encode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { MemberId } from '../../../ledger/types/ids.ts';
-import {
-  base64Text,
-  fault,
-  memberText,
-  named,
-  note,
-  nullable,
-  showing,
-  text,
-  toBase64,
-  type ValueOf,
-} from '../../../node/module.ts';
+import { memberText } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import { base64Text, named, note, nullable, showing, text, type ValueOf } from '../../../server/schemas.ts';
 import type { Found } from '../replication/queries.ts';
 import type { Replica } from '../replication/replica.ts';
 import { partsOf } from '../replication/store.ts';

@@ -1,11 +1,14 @@
 import * as v from 'valibot';
+import { fromBase64 } from '../../../ledger/module/json.ts';
 import type { StateReader } from '../../../ledger/state/overlay.ts';
 import { type Bytes, concatBytes, EMPTY } from '../../../ledger/types/bytes.ts';
 import { decode } from '../../../ledger/types/codec.ts';
 import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
 import { type Hash, isMemberId, type MemberId } from '../../../ledger/types/ids.ts';
 import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
-import { base64Text, countNumber, fault, fromBase64, type Method, method, note } from '../../../node/module.ts';
+import { type Method, method } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import { base64Text, countNumber, note } from '../../../server/schemas.ts';
 import { hasDeparted, isPurge, isSigned, mayWrite, PART_BYTES } from '../protocol/versions.ts';
 import { check } from '../replication/exchange.ts';
 import { SIBLINGS_MAX, write } from '../replication/quorum.ts';

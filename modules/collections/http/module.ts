@@ -3,7 +3,6 @@
 import * as v from 'valibot';
 import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import {
-  type Answer,
   type Call,
   type Gateway,
   invalidAt,
@@ -16,6 +15,7 @@ import { fromBase64 } from '../../../ledger/module/json.ts';
 import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import { BoundedMap } from '../../../ledger/types/support/bounded-map.ts';
 import { fault } from '../../../server/errors.ts';
+import type { Answer } from '../../../server/routes/protocol.ts';
 import {
   addressText,
   base64Text,

@@ -7,23 +7,18 @@ import { parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { ADDRESS_LENGTH, type Address } from '../../../ledger/types/address.ts';
 import { type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
 import {
-  addressText,
   consistencyParam,
-  countNumber,
   listPage,
   type Method,
   memberText,
   method,
-  note,
-  nullable,
   pageObject,
   pageParams,
   presentPage,
   type StateEntry,
   type StateVersion,
-  showing,
-  text,
 } from '../../../node/module.ts';
+import { addressText, countNumber, note, nullable, showing, text } from '../../../server/schemas.ts';
 import { isBuiltIn, ledgerTokenAt } from '../queries/addresses.ts';
 import { hexOf, keylessAccountOf, LEDGER_ADDRESS } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';

@@ -2,7 +2,8 @@
 import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
 import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Receipt } from '../../../ledger/types/receipt.ts';
-import { type ModulePorts, recentValues, type ValueOf } from '../../../node/module.ts';
+import { type ModulePorts, recentValues } from '../../../node/module.ts';
+import type { ValueOf } from '../../../server/schemas.ts';
 import { decodeEnvelope } from '../client/envelope.ts';
 import { standInForCall, standInForPayments } from '../indexes/stand-in.ts';
 import { type RecordedRun, runIn } from '../rules/events.ts';

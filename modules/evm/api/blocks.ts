@@ -1,7 +1,8 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { type Method, method, nullable, type ValueOf } from '../../../node/module.ts';
+import { type Method, method } from '../../../node/module.ts';
+import { nullable, type ValueOf } from '../../../server/schemas.ts';
 import { type BlockReference, finalHeightOf, heightOf, numberOf, prunedHistory } from './block-names.ts';
 import type { BlockView, PlacedRun } from './block-views.ts';
 import type { EvmPorts } from './ports.ts';

@@ -1,7 +1,8 @@
 /** The methods that try a call. */
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result, unwrap } from '../../../ledger/types/errors.ts';
-import { type CallContext, type Method, method, type ValueOf } from '../../../node/module.ts';
+import { type CallContext, type Method, method } from '../../../node/module.ts';
+import type { ValueOf } from '../../../server/schemas.ts';
 import { haltMessage, revertReasonOf } from '../queries/runs.ts';
 import { hexOf } from '../rules/addresses.ts';
 import type { Execution } from '../rules/execution.ts';

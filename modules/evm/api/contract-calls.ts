@@ -1,6 +1,7 @@
 /** Who has deployed a contract, and who has called it. */
 
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { EMPTY_ROOT } from '../../../ledger/crypto/merkle.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
@@ -8,29 +9,29 @@ import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import { lowerBound } from '../../../ledger/types/support/lower-bound.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
 import {
-  addressText,
   type CallContext,
   type ChainReader,
-  cancelled,
-  countNumber,
   encodeCursor,
-  formatTimestamp,
-  heightNumber,
   historyObject,
   type Method,
   method,
-  named,
-  note,
-  notFinalYet,
-  nullable,
   numericCursor,
   pageParams,
   type RecordedTransaction,
   runSteps,
+} from '../../../node/module.ts';
+import { cancelled, notFinalYet } from '../../../server/errors.ts';
+import {
+  addressText,
+  countNumber,
+  heightNumber,
+  named,
+  note,
+  nullable,
   timeText,
   transactionIdText,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { failureIn } from '../client/module.ts';
 import { callIndex, callsIn, callsKey, deploymentKey } from '../indexes/calls.ts';
 import type { Hex } from '../rules/port.ts';

@@ -4,18 +4,11 @@ import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Millis } from '../../../ledger/types/ids.ts';
-import {
-  type CallContext,
-  type CallerId,
-  consistencyParam,
-  fault,
-  heightNumber,
-  type Method,
-  method,
-  note,
-  nullable,
-  Quota,
-} from '../../../node/module.ts';
+import { type CallContext, consistencyParam, type Method, method } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import type { CallerId } from '../../../server/scheduling/caller.ts';
+import { Quota } from '../../../server/scheduling/quota.ts';
+import { heightNumber, note, nullable } from '../../../server/schemas.ts';
 import type { Hex } from '../rules/port.ts';
 import { namedBlockAt, numberOf, prunedHistory } from './block-names.ts';
 import {

@@ -3,15 +3,9 @@
 import type { Bytes } from '../../../ledger/types/bytes.ts';
 import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import {
-  type CallContext,
-  type ModuleWork,
-  resumeCall,
-  runInTurn,
-  runSteps,
-  type StateVersion,
-  sleep,
-} from '../../../node/module.ts';
+import { type CallContext, resumeCall, runInTurn, runSteps, type StateVersion } from '../../../node/module.ts';
+import { sleep } from '../../../server/scheduling/sleep.ts';
+import type { ModuleWork } from '../../../server/scheduling/work.ts';
 import type { Execution } from '../rules/execution.ts';
 import { StepTooHeavy } from '../rules/port.ts';
 import { evmFault } from './schemas.ts';

@@ -3,7 +3,8 @@
 import type * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Height } from '../../../ledger/types/ids.ts';
-import { type CallContext, cancelled, fault, type ModulePorts, runInTurn, runSteps } from '../../../node/module.ts';
+import { type CallContext, type ModulePorts, runInTurn, runSteps } from '../../../node/module.ts';
+import { cancelled, fault } from '../../../server/errors.ts';
 import { PAYMENTS_NAME } from '../indexes/past.ts';
 import { ANY_LOG, ascendingBlocksWith, blocksWith, runIndex, type Step, topicTerm } from '../indexes/runs.ts';
 import { isBuiltIn } from '../queries/addresses.ts';

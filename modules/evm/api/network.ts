@@ -3,7 +3,9 @@
 import * as v from 'valibot';
 import { keccak256 } from '../../../ledger/crypto/keccak.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import { integer, type Method, method, textLike, type ValueOf, VERSION } from '../../../node/module.ts';
+import { type Method, method } from '../../../node/module.ts';
+import { integer, textLike, type ValueOf } from '../../../server/schemas.ts';
+import { VERSION } from '../../../server/version.ts';
 import { bytesOf, hexOf, numericChainId } from '../rules/addresses.ts';
 import { blockGasMax, ETHEREUM_GAS_MAX } from '../rules/gas.ts';
 import { finalHeightOf, numberOf } from './block-names.ts';

@@ -7,7 +7,9 @@ import { AMOUNT_MAX, holdingOf, holdings, tokens } from '../../../ledger/system/
 import { CODE_BYTES_LIMIT, parameters, parametersOf } from '../../../ledger/system/validators/parameters.ts';
 import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
-import { fault, note, type StateVersion } from '../../../node/module.ts';
+import type { StateVersion } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import { note } from '../../../server/schemas.ts';
 import { isPrecompile } from '../queries/addresses.ts';
 import { bytesOf, hexOf, LEDGER_ADDRESS } from '../rules/addresses.ts';
 import { wordOf } from '../rules/native/abi.ts';

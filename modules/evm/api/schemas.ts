@@ -2,17 +2,17 @@
 import * as v from 'valibot';
 import type { Fault } from '../../../ledger/types/errors.ts';
 import { OPERATIONS_MAX } from '../../../ledger/types/transaction.ts';
+import { moduleErrors } from '../../../server/errors.ts';
 import {
   addressText,
   annotated,
   extended,
-  moduleErrors,
   named,
   note,
   nullable,
   text,
   transactionIdText,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import type { Hex } from '../rules/port.ts';
 
 /** These have the numbers that Ethereum's tools know. */

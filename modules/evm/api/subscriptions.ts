@@ -5,10 +5,10 @@ import {
   type Method,
   method,
   needsWebSocket,
-  oneOf,
   type Topic,
   tooManySubscriptions,
 } from '../../../node/module.ts';
+import { oneOf } from '../../../server/schemas.ts';
 import { boundsOf, type Criteria, criteriaOf, logsIn, OPEN_RANGE, type Range, wantsPayments } from './logs.ts';
 import type { EvmPorts } from './ports.ts';
 import { presentHeader } from './presentation.ts';

@@ -6,18 +6,8 @@ import { rulesVersionOf } from '../../../ledger/system/validators/rules.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import { summaryOf } from '../../../ledger/types/transaction.ts';
-import {
-  type CallContext,
-  integer,
-  type Method,
-  method,
-  named,
-  note,
-  oneOf,
-  type RecordedTransaction,
-  showing,
-  text,
-} from '../../../node/module.ts';
+import { type CallContext, type Method, method, type RecordedTransaction } from '../../../node/module.ts';
+import { integer, named, note, oneOf, showing, text } from '../../../server/schemas.ts';
 import { decodeEnvelope } from '../client/envelope.ts';
 import { callIn, runsIn } from '../queries/runs.ts';
 import type { Execution } from '../rules/execution.ts';

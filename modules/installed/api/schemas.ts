@@ -9,7 +9,7 @@ import {
   showing,
   text,
   textLike,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 
 export const moduleNameText = showing(
   'counter',

@@ -9,32 +9,32 @@ import { err, type Fault, ok } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
 import {
-  countNumber,
-  extended,
-  fault,
-  hashText,
-  heightNumber,
-  keyText,
-  LEDGER_REFUSAL,
   type Method,
   type ModuleMethodPorts,
   memberText,
   memoryPage,
   method,
-  moduleErrors,
-  named,
-  note,
-  nullable,
   pageObject,
   pageParams,
   readVersion,
   recentHeight,
   type StateVersion,
+} from '../../../node/module.ts';
+import { fault, LEDGER_REFUSAL, moduleErrors } from '../../../server/errors.ts';
+import {
+  countNumber,
+  extended,
+  hashText,
+  heightNumber,
+  keyText,
+  named,
+  note,
+  nullable,
   showing,
   text,
   textLike,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import type { QueryFailure } from '../realm/load.ts';
 import type { Installations } from './installations.ts';
 import { declarationsObject, exampleObject, moduleNameText, moduleObject, versionObject } from './schemas.ts';

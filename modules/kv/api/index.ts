@@ -1,7 +1,8 @@
 import * as v from 'valibot';
 import { eventIdempotencyName, isCoveredByIdempotencyName } from '../../../ledger/system/kv/idempotency.ts';
 import type { IdentifiedTransaction } from '../../../ledger/types/transaction.ts';
-import { extended, type LazyList, type ModuleApi, type Topic, transactionsWithText } from '../../../node/module.ts';
+import { type LazyList, type ModuleApi, type Topic, transactionsWithText } from '../../../node/module.ts';
+import { extended } from '../../../server/schemas.ts';
 import { changesOf, isKeyChange } from '../client/changes.ts';
 import { changeObject, kvHistoryId, kvMethods, presentChange } from './methods.ts';
 

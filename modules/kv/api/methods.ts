@@ -1,4 +1,6 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import { isIdempotencyEntry, parseIdempotencyKey } from '../../../ledger/system/kv/idempotency.ts';
 import {
   expiryOf,
@@ -17,19 +19,12 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { LedgerEvent } from '../../../ledger/types/receipt.ts';
 import type { Operation } from '../../../ledger/types/transaction.ts';
 import {
-  addressText,
-  base64Text,
   type CallContext,
   type ChainReader,
   consistencyParam,
-  countNumber,
-  extended,
-  fault,
-  formatTimestamp,
   HISTORY_COST,
   HISTORY_ERRORS,
   HISTORY_NOTE,
-  heightNumber,
   historyObject,
   historyPage,
   historyParams,
@@ -38,9 +33,6 @@ import {
   type ModulePorts,
   memberText,
   method,
-  named,
-  note,
-  nullable,
   pageObject,
   pageParams,
   presentPage,
@@ -49,14 +41,24 @@ import {
   recentHeight,
   runInTurn,
   type StateEntry,
+} from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import {
+  addressText,
+  base64Text,
+  countNumber,
+  extended,
+  heightNumber,
+  named,
+  note,
+  nullable,
   showing,
   text,
   textLike,
   timeText,
-  toBase64,
   transactionIdText,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { changesOf } from '../client/changes.ts';
 
 const keyName = showing('org0/price', text(KEY_FORM, KEY_PATTERN));

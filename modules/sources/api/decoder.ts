@@ -1,6 +1,8 @@
 /** Decodes calls, logs and reverts by the ABIs of their contracts. */
+
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import { formatTimestamp, type ValueOf } from '../../../node/module.ts';
+import type { ValueOf } from '../../../server/schemas.ts';
 import { decodeValues, type Value } from '../../evm/abi/decode.ts';
 import { headBytesOf, isDynamic, type Parameter, typesOf } from '../../evm/abi/parameters.ts';
 import { wordOf } from '../../evm/rules/native/abi.ts';

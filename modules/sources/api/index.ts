@@ -1,22 +1,12 @@
 /** The API of sources, and its methods that return what is published. */
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
+import { toBase64 } from '../../../client/transactions/transaction-file.ts';
 import { type Bytes, concatBytes, utf8 } from '../../../ledger/types/bytes.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
-import {
-  base64Text,
-  fault,
-  formatTimestamp,
-  type Method,
-  type ModuleApi,
-  type ModulePorts,
-  method,
-  note,
-  nullable,
-  type StateVersion,
-  textLike,
-  toBase64,
-  type ValueOf,
-} from '../../../node/module.ts';
+import { type Method, type ModuleApi, type ModulePorts, method, type StateVersion } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import { base64Text, note, nullable, textLike, type ValueOf } from '../../../server/schemas.ts';
 import { address, lower } from '../../evm/api/schemas.ts';
 import { ledgerTokenAt } from '../../evm/queries/addresses.ts';
 import { LEDGER_ADDRESS } from '../../evm/rules/addresses.ts';

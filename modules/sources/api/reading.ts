@@ -2,21 +2,10 @@
 import * as v from 'valibot';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
-import {
-  type CallContext,
-  countNumber,
-  fault,
-  type Method,
-  type ModulePorts,
-  type ModuleWork,
-  method,
-  note,
-  nullable,
-  oneOf,
-  runWork,
-  showing,
-  textLike,
-} from '../../../node/module.ts';
+import { type CallContext, type Method, type ModulePorts, method, runWork } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import type { ModuleWork } from '../../../server/scheduling/work.ts';
+import { countNumber, note, nullable, oneOf, showing, textLike } from '../../../server/schemas.ts';
 import { address, data, hash, lower } from '../../evm/api/schemas.ts';
 import { DATA_LENGTH_MAX } from '../../evm/client/encoded.ts';
 import { QUESTIONS_MAX, TOTAL_LENGTH_MAX } from '../client/questions.ts';

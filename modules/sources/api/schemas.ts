@@ -1,8 +1,8 @@
 import * as v from 'valibot';
+import { memberText } from '../../../node/module.ts';
 import {
   addressText,
   countNumber,
-  memberText,
   named,
   note,
   nullable,
@@ -11,7 +11,7 @@ import {
   textLike,
   timeText,
   transactionIdText,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { address } from '../../evm/api/schemas.ts';
 import { BASES } from '../rules/state.ts';
 

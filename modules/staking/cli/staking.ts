@@ -4,7 +4,6 @@ import {
   contextOf,
   isChecked,
   isWithoutNode,
-  openKey,
   parseBaseUnits,
   parseDisplayName,
   parseKey,
@@ -33,6 +32,7 @@ import { slash } from '../../../ledger/system/staking/slash.ts';
 import { unbond } from '../../../ledger/system/staking/unbond.ts';
 import { withdraw } from '../../../ledger/system/staking/withdraw.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { openKey } from '../../../server/key-file.ts';
 import { checkQuorumReady } from '../../validators/cli/readiness.ts';
 import { changeByStake, equivocationIn, fetchStakingParams, hasNoRewards, requireStaking, stakeOf } from './stakes.ts';
 

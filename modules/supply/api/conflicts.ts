@@ -1,23 +1,18 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { ok } from '../../../ledger/types/errors.ts';
 import type { Hash, MemberId } from '../../../ledger/types/ids.ts';
 import {
   encodeCursor,
   findMember,
-  formatTimestamp,
   type Method,
   memberIdText,
   memberText,
   method,
-  named,
-  note,
   pageObject,
   pageParams,
-  textLike,
-  timeText,
-  transactionIdText,
-  type ValueOf,
 } from '../../../node/module.ts';
+import { named, note, textLike, timeText, transactionIdText, type ValueOf } from '../../../server/schemas.ts';
 import { eventOf } from '../queries/events.ts';
 import { conflicts, conflictsPrefix } from '../rules/conflicts/conflict.ts';
 import type { Reader } from '../rules/recall/reader.ts';

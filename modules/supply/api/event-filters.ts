@@ -5,7 +5,7 @@
 
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../ledger/types/support/edit-distance.ts';
-import { invalidValue, refusalFault } from '../../../node/module.ts';
+import { invalidValue, refusalFault } from '../../../server/errors.ts';
 import { parseScannedId } from '../queries/barcode.ts';
 import { companyIds, eventUri } from '../queries/search-terms.ts';
 import { CANONICAL_DOMAIN, canonicalUri } from '../rules/epcis/epc-id.ts';

@@ -1,34 +1,36 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import { runToCompletion } from '../../../ledger/types/support/coroutine.ts';
 import {
-  anyTimeText,
   type ChainReader,
   consistencyParam,
-  countNumber,
   createPageLimiter,
   encodeCursor,
-  extended,
-  formatTimestamp,
-  heightNumber,
   type Method,
   memberIdText,
   method,
-  named,
-  note,
-  nullable,
-  oneOf,
   pageObject,
   pageParams,
   runInTurn,
   runSteps,
+} from '../../../node/module.ts';
+import {
+  anyTimeText,
+  countNumber,
+  extended,
+  heightNumber,
+  named,
+  note,
+  nullable,
+  oneOf,
   showing,
   text,
   textLike,
   timeText,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { eventIndex } from '../indexes/event-index.ts';
 import type { RecordedContent } from '../queries/captured-events.ts';
 import { eventOf } from '../queries/events.ts';

@@ -1,27 +1,29 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import {
   encodeCursor,
-  fault,
   findMember,
-  formatTimestamp,
   type Method,
   memberIdText,
   memberText,
   method,
-  named,
-  note,
-  nullable,
   PAGE_ITEMS_MAX,
   pageObject,
   pageParams,
+} from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import {
+  named,
+  note,
+  nullable,
   showing,
   text,
   textLike,
   timeText,
   transactionIdText,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { attributeText, type MemberDescription, masterDataOf, nameOf, namesIn } from '../queries/master-data/lookup.ts';
 import { findByName } from '../queries/master-data/names.ts';
 import { parentsOf } from '../queries/master-data/parents.ts';

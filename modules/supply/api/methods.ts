@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import type { Page } from '../../../client/api.ts';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Hash } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
@@ -8,21 +9,17 @@ import {
   consistencyParam,
   createPageLimiter,
   encodeCursor,
-  fault,
   findMember,
-  formatTimestamp,
-  hashText,
   type Method,
   memberIdText,
   method,
-  oneOf,
   PAGE_ITEMS_MAX,
   type PageRequest,
   pageObject,
   pageParams,
-  text,
-  type ValueOf,
 } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import { hashText, oneOf, text, type ValueOf } from '../../../server/schemas.ts';
 import { type ConnectedStep, trace } from '../queries/connected-trace.ts';
 import { eventsOf, eventsUnderId } from '../queries/events.ts';
 import { contentsPage, inbound, inventory } from '../queries/inventory.ts';

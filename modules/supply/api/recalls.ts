@@ -1,24 +1,22 @@
 /** The methods about recalls: what one affects, and which concern a thing. */
 
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import {
   type CallContext,
   consistencyParam,
-  fault,
-  formatTimestamp,
   type Method,
   method,
-  note,
   PAGE_ITEMS_MAX,
   pageObject,
   pageParams,
   runInTurn,
   runSteps,
-  text,
-  type ValueOf,
 } from '../../../node/module.ts';
+import { fault } from '../../../server/errors.ts';
+import { note, text, type ValueOf } from '../../../server/schemas.ts';
 import { recall, recallByEvent } from '../queries/recall.ts';
 import {
   type EndedRecall,

@@ -1,12 +1,12 @@
 /** The values of the `supply_…` methods. */
 import * as v from 'valibot';
+import { memberText } from '../../../node/module.ts';
 import {
   annotated,
   countNumber,
   extended,
   hashText,
   heightNumber,
-  memberText,
   named,
   note,
   nullable,
@@ -16,7 +16,7 @@ import {
   textLike,
   timeText,
   transactionIdText,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { REASONS } from '../queries/recall.ts';
 import { CONCERNS } from '../queries/recall-answers.ts';
 import { ORIGINS } from '../rules/items/item.ts';

@@ -1,5 +1,8 @@
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { err, type Fault, type Result } from '../../../ledger/types/errors.ts';
-import { type CallContext, fault, formatTimestamp, refusalFault, type ValueOf } from '../../../node/module.ts';
+import type { CallContext } from '../../../node/module.ts';
+import { fault, refusalFault } from '../../../server/errors.ts';
+import type { ValueOf } from '../../../server/schemas.ts';
 import { parseScannedId } from '../queries/barcode.ts';
 import type { EventAnswer } from '../queries/events.ts';
 import { isRecorded } from '../queries/item.ts';

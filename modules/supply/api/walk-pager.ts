@@ -6,15 +6,14 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import {
   type CallContext,
   createPageLimiter,
-  type ErrorCode,
   encodeCursor,
-  fault,
-  type ModuleWork,
   type Page,
   type PageRequest,
   runInTurn,
   runSteps,
 } from '../../../node/module.ts';
+import { type ErrorCode, fault } from '../../../server/errors.ts';
+import type { ModuleWork } from '../../../server/scheduling/work.ts';
 import type { Walk } from '../queries/paged-walk.ts';
 import type { Id } from '../rules/epcis/epc-id.ts';
 import type { Reader } from '../rules/recall/reader.ts';

@@ -4,15 +4,12 @@ import {
   type Context,
   chainInfoFromNode,
   type GenesisOptions,
-  isLoopback,
-  needsCredentials,
   type Output,
   openSignatory,
   type PassphraseOptions,
   roundRobinClients,
   selectSynced,
   terminationSignal,
-  unencryptedFault,
   usageError,
 } from '../../../cli/module.ts';
 import {
@@ -24,6 +21,8 @@ import {
   WalletFolder,
 } from '../../../cli/module-server.ts';
 import { unwrap } from '../../../ledger/types/errors.ts';
+import { needsCredentials, unencryptedFault } from '../../../server/auth/exposure.ts';
+import { isLoopback } from '../../../server/endpoint.ts';
 import type { Access } from '../../../server/routes/admission.ts';
 import { captureDocuments } from '../capture/capture.ts';
 import { createConcealer } from '../capture/disclosures.ts';

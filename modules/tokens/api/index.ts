@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { allocationsOf, GENESIS_KIND, type Transfer, transferIn } from '../../../client/reading/transfers.ts';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { rewardPool, stakingParams } from '../../../ledger/system/staking/params.ts';
 import { holdingOf, isTokenId, TOKEN_TERMS, tokens } from '../../../ledger/system/tokens/token.ts';
 import type { Address } from '../../../ledger/types/address.ts';
@@ -7,34 +8,34 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import type { Height, TransactionId } from '../../../ledger/types/ids.ts';
 import type { Coroutine } from '../../../ledger/types/support/coroutine.ts';
 import {
-  addressText,
-  amountText,
   type CallContext,
   type ChainReader,
-  countNumber,
   encodeCursor,
   entriesPage,
-  fault,
-  formatTimestamp,
-  heightNumber,
   historyObject,
   type Method,
   type ModuleApi,
   type ModulePorts,
   memberIdText,
   method,
-  named,
-  note,
-  notFinalYet,
-  nullable,
   numericCursor,
-  oneOf,
   type Page,
   pageObject,
   pageParams,
   runInTurn,
   runSteps,
   type StateVersion,
+} from '../../../node/module.ts';
+import { fault, notFinalYet } from '../../../server/errors.ts';
+import {
+  addressText,
+  amountText,
+  countNumber,
+  heightNumber,
+  named,
+  note,
+  nullable,
+  oneOf,
   showing,
   text,
   textLike,
@@ -42,7 +43,7 @@ import {
   tokenText,
   transactionIdText,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 
 const transferObject = named(
   'TokenTransfer',

@@ -1,27 +1,29 @@
 /** What the validators did in the newest blocks. */
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import { err, ok } from '../../../ledger/types/errors.ts';
 import type { Height, PublicKey } from '../../../ledger/types/ids.ts';
 import {
   type BlockSummary,
   type ChainReader,
-  cancelled,
+  type Method,
+  method,
+  runInTurn,
+  type StateReader,
+} from '../../../node/module.ts';
+import { cancelled } from '../../../server/errors.ts';
+import {
   countNumber,
-  formatTimestamp,
   heightNumber,
   integer,
   keyText,
-  type Method,
-  method,
   named,
   note,
   nullable,
-  runInTurn,
-  type StateReader,
   timeText,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { formerValidators } from './sets.ts';
 
 const BLOCKS_DEFAULT = 100;

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { formatTimestamp } from '../../../client/text/timestamp.ts';
 import { Overlay } from '../../../ledger/state/overlay.ts';
 import { findOpenProposal, unchecked } from '../../../ledger/system/validators/proposal.ts';
 import { tallyOf } from '../../../ledger/system/validators/tally.ts';
@@ -6,27 +7,28 @@ import { err, ok } from '../../../ledger/types/errors.ts';
 import type { TransactionId } from '../../../ledger/types/ids.ts';
 import {
   type ChainReader,
-  countNumber,
   entriesPage,
-  extended,
-  formatTimestamp,
-  hashText,
-  heightNumber,
   type Method,
   type ModuleApi,
   memberText,
   memoryPage,
   method,
-  named,
-  note,
-  notFinalYet,
   pageObject,
   pageParams,
   runInTurn,
   type StateReader,
+} from '../../../node/module.ts';
+import { notFinalYet } from '../../../server/errors.ts';
+import {
+  countNumber,
+  extended,
+  hashText,
+  heightNumber,
+  named,
+  note,
   showing,
   timeText,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { getActivity } from './activity.ts';
 import { getParameters } from './parameters.ts';
 import { listAwaited, pollReadiness } from './readiness.ts';

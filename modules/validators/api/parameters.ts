@@ -8,21 +8,18 @@ import {
 } from '../../../ledger/system/validators/parameter-ranges.ts';
 import { schedule } from '../../../ledger/system/validators/voted.ts';
 import { ok } from '../../../ledger/types/errors.ts';
+import { type ChainReader, type Method, method, type StateReader } from '../../../node/module.ts';
 import {
-  type ChainReader,
   countNumber,
   extended,
   heightNumber,
-  type Method,
-  method,
   named,
   note,
   nullable,
-  type StateReader,
   showing,
   textLike,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 
 export const valueObject = named(
   'ParameterValue',

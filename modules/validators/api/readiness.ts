@@ -11,24 +11,26 @@ import { err, type Fault, ok, type Result } from '../../../ledger/types/errors.t
 import { shapeOf } from '../../../ledger/types/shape.ts';
 import {
   type ChainReader,
-  countNumber,
-  extended,
-  hashText,
   type Method,
   type ModuleMethodPorts,
   memoryPage,
   method,
-  named,
-  note,
-  nullable,
   type Polling,
   pageObject,
   pageParams,
-  parameterError,
   type StateReader,
+} from '../../../node/module.ts';
+import { parameterError } from '../../../server/errors.ts';
+import {
+  countNumber,
+  extended,
+  hashText,
+  named,
+  note,
+  nullable,
   textLike,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { changeObject, presentChange, presentValidator, uncheckedFlag, validatorObject } from './schemas.ts';
 
 const POLL_COST = 20;

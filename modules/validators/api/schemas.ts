@@ -3,6 +3,7 @@ import { publicKeyText } from '../../../ledger/crypto/keys.ts';
 import type { RegisteredValidator } from '../../../ledger/system/validators/active-set.ts';
 import { type Change, change } from '../../../ledger/system/validators/change.ts';
 import { VOTABLE_ENGINES } from '../../../ledger/types/epoch.ts';
+import { memberText, presentValue } from '../../../node/module.ts';
 import {
   addressText,
   annotated,
@@ -11,13 +12,11 @@ import {
   hashText,
   heightNumber,
   keyText,
-  memberText,
   named,
   note,
-  presentValue,
   textLike,
   type ValueOf,
-} from '../../../node/module.ts';
+} from '../../../server/schemas.ts';
 import { valueObject } from './parameters.ts';
 
 export const validatorObject = named(

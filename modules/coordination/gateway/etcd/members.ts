@@ -7,7 +7,6 @@ import { hostname } from 'node:os';
 import { status } from '@grpc/grpc-js';
 import * as v from 'valibot';
 import { sha256Hex } from '#crypto';
-import { isLoopback } from '../../../../cli/module.ts';
 import { everyItem } from '../../../../client/reading/pages.ts';
 import { sendTransaction } from '../../../../client/transactions/send.ts';
 import { operationOf } from '../../../../client/transactions/transaction.ts';
@@ -16,6 +15,7 @@ import { put } from '../../../../ledger/system/kv/put.ts';
 import { utf8 } from '../../../../ledger/types/bytes.ts';
 import { unwrap } from '../../../../ledger/types/errors.ts';
 import type { Operation } from '../../../../ledger/types/transaction.ts';
+import { isLoopback } from '../../../../server/endpoint.ts';
 import type { Backend } from '../namespace/gateway.ts';
 import { EtcdError } from './errors.ts';
 

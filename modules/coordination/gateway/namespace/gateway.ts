@@ -6,7 +6,6 @@ import {
   type Context,
   faultLine,
   type GenesisOptions,
-  isLoopback,
   type ListenOptions,
   openSignatory,
   type PassphraseOptions,
@@ -17,6 +16,7 @@ import { createWarningLimit, listen, pinWallet } from '../../../../cli/module-se
 import { createRpc } from '../../../../client/rpc/rpc.ts';
 import type { Signatory } from '../../../../client/wallet/signing-key.ts';
 import type { Fault } from '../../../../ledger/types/errors.ts';
+import { isLoopback } from '../../../../server/endpoint.ts';
 import { type AccessOptions, accessOf, accessText } from '../../cli/access.ts';
 import type { Protocol } from '../../rules/state.ts';
 import { compactRegularly } from './compaction.ts';

@@ -1,6 +1,7 @@
 /** Finds the answers of the EPCIS query interface. */
 import * as v from 'valibot';
 import { RESPONSE_BYTES_MAX } from '../../../../client/rpc/response-size.ts';
+import { formatTimestamp } from '../../../../client/text/timestamp.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Coroutine } from '../../../../ledger/types/support/coroutine.ts';
 import {
@@ -8,17 +9,14 @@ import {
   type ChainReader,
   createReservation,
   encodeCursor,
-  fault,
-  formatTimestamp,
   PAGE_ITEMS_MAX,
   type Page,
   pageParams,
-  parameterError,
   type Reserve,
-  responseBacklogFull,
   runSteps,
   runWork,
 } from '../../../../node/module.ts';
+import { fault, parameterError, responseBacklogFull } from '../../../../server/errors.ts';
 import { EPCIS_CONTEXT } from '../../client/epcis-document.ts';
 import { readRecorded } from '../../queries/captured-events.ts';
 import { heightsOf } from '../../queries/events.ts';

@@ -3,8 +3,8 @@
  * to another event, and with extension fields about its status on the ledger.
  */
 
+import { formatTimestamp } from '../../../../client/text/timestamp.ts';
 import { type Json, writeJson } from '../../../../ledger/types/json.ts';
-import { formatTimestamp } from '../../../../node/module.ts';
 import { EPCIS_CONTEXT, EVENT_IGNORE_FIELDS, QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
 import { conflicts } from '../../rules/conflicts/conflict.ts';
 import { hashUri } from '../../rules/epcis/event-hash.ts';

@@ -2,7 +2,7 @@
 
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { parseTime } from '../../../../ledger/types/timestamp.ts';
-import { invalidValue } from '../../../../node/module.ts';
+import { invalidValue } from '../../../../server/errors.ts';
 import { canonicalDecimal } from '../../rules/epcis/decimal.ts';
 import { canonicalUri } from '../../rules/epcis/epc-id.ts';
 import { expandCompact, type Terms } from '../../rules/epcis/json-ld-context.ts';

@@ -5,7 +5,7 @@
 
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { isJsonArray, isJsonNumber, isJsonObject, type Json, type JsonObject } from '../../../../ledger/types/json.ts';
-import { parameterError } from '../../../../node/module.ts';
+import { parameterError } from '../../../../server/errors.ts';
 import { QUORATE_NAMESPACE } from '../../client/epcis-document.ts';
 import type { CapturedEvent } from '../../queries/captured-events.ts';
 import { expandCompact, fieldIri, SCHEMES, type Terms } from '../../rules/epcis/json-ld-context.ts';

@@ -1,6 +1,6 @@
 /** The query parameters of EPCIS 2.0 (§8.2.7.1) that look at the master data of what an event names. */
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
-import { parameterError } from '../../../../node/module.ts';
+import { parameterError } from '../../../../server/errors.ts';
 import { attributeText, descriptionsInForce } from '../../queries/master-data/lookup.ts';
 import { attributeUri } from '../../queries/master-data/vocabularies.ts';
 import { termsOf } from '../../queries/search-terms.ts';

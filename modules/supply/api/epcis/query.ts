@@ -3,7 +3,8 @@
 import * as v from 'valibot';
 import { type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import { didYouMean } from '../../../../ledger/types/support/edit-distance.ts';
-import { encodeCursor, PAGE_ITEMS_MAX, parameterError, parsePeriod } from '../../../../node/module.ts';
+import { encodeCursor, PAGE_ITEMS_MAX, parsePeriod } from '../../../../node/module.ts';
+import { parameterError } from '../../../../server/errors.ts';
 import { EPCIS_CONTEXT } from '../../client/epcis-document.ts';
 import { expandCompact, readContext, type Terms } from '../../rules/epcis/json-ld-context.ts';
 import { tryParse } from '../../rules/epcis/parse-error.ts';

@@ -4,17 +4,12 @@
  */
 
 import type { FastifyInstance, FastifyReply } from 'fastify';
+import { formatTimestamp } from '../../../../client/text/timestamp.ts';
 import { err, type Fault, ok, type Result } from '../../../../ledger/types/errors.ts';
 import type { Millis } from '../../../../ledger/types/ids.ts';
-import {
-  beginError,
-  type ChainReader,
-  errorObject,
-  fault,
-  formatTimestamp,
-  JSON_HEADERS,
-  type RoutePorts,
-} from '../../../../node/module.ts';
+import type { ChainReader, RoutePorts } from '../../../../node/module.ts';
+import { errorObject, fault } from '../../../../server/errors.ts';
+import { beginError, JSON_HEADERS } from '../../../../server/http/response.ts';
 import { eventIndex } from '../../indexes/event-index.ts';
 import { supplyIndex } from '../../indexes/supply-index.ts';
 import { EVENT_TYPES } from '../../rules/epcis/fields.ts';
