@@ -60,7 +60,7 @@ function checkNotRenamed({ urls }: Context, request: Request, files: AttemptFile
   throw new FaultError({
     code: 'EARLIER_RUN_OPEN',
     message: `nothing was sent: the outcome of the same command ${isNamed(request) ? 'without' : 'with'} --once is not known`,
-    hint: `run that one again, which finishes it; or run quorate tx wait ${id}${rpcOptionText(urls)}, after which this one takes effect too`,
+    hint: `run that one again, which finishes it; once quorate tx wait ${id}${rpcOptionText(urls)} has shown its outcome, this one takes effect too`,
     data: { earlier: id },
   });
 }

@@ -66,8 +66,7 @@ export async function sendOnce(rpc: Rpc, wanted: Wanted, sending: Sending): Prom
   const [status, earlier] = await Promise.all([sending.status, lookUps && findEarlier(lookUps.before, wanted)]);
   if (!status.ok) return earlier ?? unsent(status);
   const request = { ...wanted, ledger: sending.ledgerOf?.(status.value) ?? status.value.genesisId };
-  if (earlier?.completed.length) return { ...earlier, close: () => attempts.claim(request)?.forget() };
-  if (earlier) return earlier;
+  if (earlier) return isNameUsed(earlier) ? { ...earlier, close: () => attempts.claim(request)?.forget() } : earlier;
 
   const sent = await submitAttempts(rpc, request, isRenewal(request) ? NO_ATTEMPTS : attempts, status.value, sending);
   if (lookUps === undefined || !sent.outcome.ok || !mayBeTaken(sent.outcome.value)) return sent;
@@ -83,6 +82,10 @@ const unsent = (outcome: Sent['outcome'], completed: Sent['completed'] = []): Se
   isRepeated: false,
   close() {},
 });
+
+/** Whether it was for the same or for something else, no attempt under that name can take effect any more. */
+const isNameUsed = ({ outcome, completed }: Sent): boolean =>
+  completed.length > 0 || (!outcome.ok && outcome.error.code === 'NAME_TAKEN');
 
 /** Returns null if the names of a request are free. `refused` is the receipt of its own transaction, if it has one. */
 async function findEarlier(rpc: Rpc, wanted: Wanted, refused?: FinalReceipt): Promise<Sent | null> {

@@ -97,9 +97,9 @@ export function problemsOf({ events, masterData }: CaptureResult): readonly Prob
 /** What was left out of a document, flagged, or recorded although it looks wrong. */
 export const warningsOf = ({ notices, events }: CaptureResult): readonly string[] => [
   ...notices.map(notice => `note: ${notice}`),
-  ...events.flatMap(({ position, outcome, code, concerns, alerts }) => [
+  ...events.flatMap(({ position, outcome, code, concerns, hint, alerts }) => [
     ...(code !== null && (outcome === 'flagged' || outcome === 'recorded')
-      ? [`event ${position}: ${outcome}: ${code} (${concerns})`]
+      ? [`event ${position}: ${outcome}: ${code} (${concerns || hint})`]
       : []),
     ...alerts.map(alert => `event ${position}: ${captureAlertText(alert)}`),
   ]),

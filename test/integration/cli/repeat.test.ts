@@ -118,6 +118,14 @@ describe('a command that is run again', () => {
     expect(pendingFiles()).toEqual([]);
   });
 
+  it('is forgotten once its name turns out to be used for something else', async () => {
+    await killed('calls', [...paying(8), '--once', 'reused']);
+    expect(await received(() => run(...paying(2), '--once', 'reused'))).toBe(2);
+    expect((await run(...paying(8), '--once', 'reused')).stderr).toMatch(/^error: NAME_TAKEN: /m);
+    expect(await received(() => run(...paying(8)))).toBe(8);
+    expect(pendingFiles()).toEqual([]);
+  });
+
   it('is refused a day later, until tx wait has shown the outcome', async () => {
     await killed('answers', paying(4));
     const path = join(pending, pendingFiles()[0]!);

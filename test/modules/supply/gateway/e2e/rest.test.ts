@@ -45,6 +45,16 @@ it('records the good events of a document, or none if the sender asks for a roll
   expect(long.json).toMatchObject({ status: 413, detail: expect.stringContaining('proceed') });
 });
 
+it('says of an event in a rollback that it is void only if another document has declared that', async () => {
+  const declaration = (serial: number) =>
+    made(serial, { errorDeclaration: { declarationTime: '2026-03-01T00:00:00Z' } });
+  const together = await scene.capture(documentOf([made(901), declaration(901)]), ROLLBACK);
+  expect([together.success, together.warnings ?? []]).toEqual([true, []]);
+  await scene.capture(documentOf([declaration(902)]));
+  const later = await scene.capture(documentOf([made(902)]), ROLLBACK);
+  expect(later.warnings).toEqual([expect.stringMatching(/^event 1: recorded: DECLARED_ERROR \(\w.+\)$/)]);
+});
+
 it('answers POST /events with the recorded event, or with why it was refused', async () => {
   const post = (event: object) => scene.call('POST', '/events', { '@context': CONTEXT, ...event });
   const { status, json, headers } = await post(made(10));
