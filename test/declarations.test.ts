@@ -12,7 +12,7 @@ describe('the type declarations of the package', () => {
       cwd: join(import.meta.dirname, '..'),
     });
     const files = globSync('**/*.d.ts', { cwd });
-    expect(files).toContain(join('client', 'index.d.ts'));
+    expect(files).toContain(join('app', 'index.d.ts'));
     expect(files.filter(file => readFileSync(join(cwd, file), 'utf8').includes('/*elided*/'))).toEqual([]);
   });
 });

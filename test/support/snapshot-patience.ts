@@ -7,7 +7,7 @@
 export const SNAPSHOT_PATIENCE_OPTION = `--import=${import.meta.url}`;
 
 /** The callback of the timeout that ends the head start of a snapshot, in `node/sync/snapshot/sync.ts`. */
-const END_OF_HEAD_START = 'resumeBlockSync';
+const END_OF_HEAD_START = 'endHeadStart';
 
 if (process.argv.includes('start')) {
   const start = setTimeout;

@@ -101,7 +101,9 @@ class Hold {
 
   begin(): void {
     this.isWithholding = true;
-    this.#headStart = setTimeout(() => this.release(), this.#ports.headStartMs);
+    // test/support/snapshot-patience.ts knows this timer by the name of its callback.
+    const endHeadStart = (): void => this.release();
+    this.#headStart = setTimeout(endHeadStart, this.#ports.headStartMs);
     this.#pauseLimit = setTimeout(() => {
       this.clearTimers();
       this.release();
