@@ -32,6 +32,7 @@ beforeAll(async () => {
   network = await startUserNetwork(4, ['pbft', 'heartbeatMs=1000']);
   nextRelease = join(network.scratch, 'next-release');
   for (const each of [
+    'app',
     'cli',
     'client',
     'consensus',
@@ -43,6 +44,7 @@ beforeAll(async () => {
     'package.json',
     'tsconfig.json',
     'scripts',
+    'server',
   ])
     cpSync(join(ROOT, each), join(nextRelease, each), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(nextRelease, 'node_modules'));

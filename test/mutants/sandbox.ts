@@ -9,7 +9,9 @@ import type { Mutant } from './mutant.ts';
 export const ROOT = join(import.meta.dirname, '../..');
 
 const COPIED = [
+  'app',
   'consensus',
+  'server',
   'ledger',
   'modules',
   'node',
