@@ -383,6 +383,13 @@ export const settings = {
     ),
   },
   ...moduleSections,
+  bench: {
+    uncheckedSignatures: {
+      ...flag(false, 'must stay false, because no node can be made to skip signatures'),
+      accepts: 'false',
+      read: (value: unknown) => (value === false ? { value } : null),
+    },
+  },
 };
 
 type Settings = typeof settings;

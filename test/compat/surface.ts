@@ -22,9 +22,6 @@ type Entry = readonly [string, readonly string[]];
 
 export const RELEASED_SURFACES: readonly string[] = globSync('surface-*.txt', { cwd: import.meta.dirname });
 
-/** What a release offered and was removed on purpose. CHANGELOG.md names each. */
-const WITHDRAWN: readonly string[] = ['bench.uncheckedSignatures'];
-
 function importsOf(root: string, cwd: string): Entry[] {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const paths = Object.entries<string | { default: string }>(exports).flatMap(([key, target]) => {
@@ -91,7 +88,7 @@ export async function lostFrom(root: string, file: string, forHelp?: Program): P
     const [thing, names] = line.split(':') as [string, string];
     const found = offered.get(thing);
     if (found === undefined) return [thing];
-    const lost = (names.match(/\S+/g) ?? []).filter(name => !found.includes(name) && !WITHDRAWN.includes(name));
+    const lost = (names.match(/\S+/g) ?? []).filter(name => !found.includes(name));
     return lost.map(name => `${thing}: ${name}`);
   });
 }

@@ -241,3 +241,10 @@ describe('closestWord', () => {
     expect(closestWord(word, ['listen', 'peers', 'origins'])).toBe(suggestion);
   });
 });
+
+test('refuses to skip signatures, in the file and in the environment', () => {
+  const refusal = { ok: false, error: { code: 'CONFIG_BAD_VALUE' } };
+  expect(parseConfig('bench.uncheckedSignatures = false', {}).ok).toBe(true);
+  expect(parseConfig('bench.uncheckedSignatures = true', {})).toMatchObject(refusal);
+  expect(parseConfig('', { QUORATE_BENCH_UNCHECKED_SIGNATURES: 'true' })).toMatchObject(refusal);
+});
