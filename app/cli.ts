@@ -13,6 +13,7 @@ import { installedCli } from '../modules/installed/cli/module.ts';
 import { kvCli } from '../modules/kv/cli/module.ts';
 import { membersCli } from '../modules/members/cli/module.ts';
 import { sourcesCli } from '../modules/sources/cli/module.ts';
+import { fetchPublishedAbi } from '../modules/sources/client/published-abi.ts';
 import { stakingCli } from '../modules/staking/cli/module.ts';
 import { supplyCli } from '../modules/supply/cli/module.ts';
 import { epcisGatewayCli } from '../modules/supply/gateway/command.ts';
@@ -32,12 +33,12 @@ const MODULE_CLIS: readonly ModuleCli[] = [
   supplyCli,
   epcisGatewayCli,
   dealsCli,
-  evmCli,
+  evmCli(fetchPublishedAbi),
   sourcesCli,
   collectionsCli,
   coordinationCli,
-  gatewayCli,
   httpGatewayCli(() => import('./http.ts').then(({ MODULE_HTTP }) => MODULE_HTTP)),
+  gatewayCli,
   commitCli,
 ];
 

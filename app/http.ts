@@ -5,6 +5,13 @@ import type { ModuleHttp } from '../gateways/http/module.ts';
 import { collectionsHttp } from '../modules/collections/http/module.ts';
 import { evmHttp } from '../modules/evm/http/module.ts';
 import { installedHttp } from '../modules/installed/http/module.ts';
+import { fetchPublishedAbi } from '../modules/sources/client/published-abi.ts';
 import { sourcesHttp } from '../modules/sources/http/module.ts';
 
-export const MODULE_HTTP: readonly ModuleHttp[] = [evmHttp, sourcesHttp, installedHttp, eventsHttp, collectionsHttp];
+export const MODULE_HTTP: readonly ModuleHttp[] = [
+  evmHttp(fetchPublishedAbi),
+  sourcesHttp,
+  installedHttp,
+  eventsHttp,
+  collectionsHttp,
+];

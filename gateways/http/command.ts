@@ -1,4 +1,4 @@
-/** `quorate gateway http`. */
+/** `quorate gateway http`. Modules add their gateways to its group. */
 import type { Command } from 'commander';
 import { contextOf } from '../../cli/context.ts';
 import { GENESIS_OPTION } from '../../cli/gateway/genesis-option.ts';
@@ -11,8 +11,10 @@ import type { RunOptions } from './run.ts';
 
 type LoadParts = () => Promise<readonly ModuleHttp[]>;
 
-function register(gateway: Command, loadParts: LoadParts): void {
-  gateway
+function register(program: Command, loadParts: LoadParts): void {
+  program
+    .command('gateway')
+    .description('serve programs in any language over HTTP, and clients of other protocols')
     .command('http')
     .description('serve transactions, reads and events as plain JSON, with an OpenAPI document, until Ctrl-C')
     .requiredOption('--wallet <name>', 'an account that signs for all callers')
@@ -34,7 +36,7 @@ function register(gateway: Command, loadParts: LoadParts): void {
 
 export const httpGatewayCli = (loadParts: LoadParts): ModuleCli => ({
   name: 'http',
-  commands: [{ word: 'gateway', after: 'gateway zookeeper', load: async () => group => register(group, loadParts) }],
+  commands: [{ word: 'gateway', after: 'coordination', load: async () => program => register(program, loadParts) }],
   async loadKinds() {
     const parts = await loadParts();
     return parts.flatMap(({ translator, kinds = [] }) => [...(translator?.kinds ?? []), ...kinds]);

@@ -68,7 +68,7 @@ function moduleSection(declared: ModuleSettings): Record<string, Setting<number>
 }
 
 const moduleSections = Object.fromEntries(
-  Object.entries(MODULE_SETTINGS).map(([name, declared]) => [name, moduleSection(declared)]),
+  Object.entries<ModuleSettings>(MODULE_SETTINGS).map(([name, declared]) => [name, moduleSection(declared)]),
 ) as ModuleSections;
 
 function flag(initial: boolean, summary: string): Setting<boolean> {

@@ -15,7 +15,7 @@ function withoutLines(list: string, folders: readonly string[]): string {
     how === 'import' ? which!.match(/\w+/g)! : [],
   );
   return imported.reduce(
-    (text, name) => text.replace(new RegExp(`(\\.\\.\\.|\\w+: )?\\b${name}\\b,?`), ''),
+    (text, name) => text.replace(new RegExp(`(\\.\\.\\.|\\w+: )?\\b${name}\\b(\\(\\w*\\))?,?`), ''),
     list.replace(lines, '').replace(loads, ''),
   );
 }
@@ -48,7 +48,8 @@ test.each([
   // The library asks nodes about installed modules, so it keeps the types of those methods.
   const outputs = removed.includes('modules/installed') ? ['declared'] : ['api-types', 'declared'];
   runNode(checkout, ['generate/main.ts', ...outputs]);
-  npm(checkout, 'run', 'types');
+  for (const project of ['tsconfig.shipped.json', 'explorer/browser'])
+    runNode(checkout, ['node_modules/typescript/bin/tsc', '--project', project]);
   npm(checkout, 'run', 'build');
   expect(runNode(checkout, ['dist/cli/quorate.js', '--help'])).toMatch(/^ {2}network\b/m);
 });

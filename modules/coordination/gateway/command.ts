@@ -52,10 +52,7 @@ function parseLockDelay(text: string): number {
   return ms;
 }
 
-function register(program: Command): void {
-  const group = program
-    .command('gateway')
-    .description('serve programs in any language over HTTP, and clients of etcd and ZooKeeper');
+function register(group: Command): void {
   for (const { protocol, of, port, revisions, load } of GATEWAYS) {
     const gateway = group
       .command(protocol)
@@ -86,5 +83,5 @@ function register(program: Command): void {
 
 export const gatewayCli: ModuleCli = {
   name: 'gateway',
-  commands: [{ word: 'gateway', after: 'coordination', load: async () => register }],
+  commands: [{ word: 'gateway', after: 'gateway http', load: async () => register }],
 };

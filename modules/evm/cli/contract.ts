@@ -18,7 +18,7 @@ import { CHUNK_BYTES, runIn } from '../rules/events.ts';
 import type { Hex } from '../rules/port.ts';
 import { linking, withAddresses } from './addresses.ts';
 import { artifactFault, readArtifact } from './artifact.ts';
-import { type AbiOptions, callOperation, functionCall, type Invocation, tryOut } from './invocation.ts';
+import { type AbiOptions, callOperation, type FindAbi, functionCall, type Invocation, tryOut } from './invocation.ts';
 import { registerProof } from './proof.ts';
 
 const ABI_OPTION = ['--abi <file>', 'the source, artifact or ABI of the contract'] as const;
@@ -39,7 +39,7 @@ function parseValue(text: string): bigint {
   throw new InvalidArgumentError('Give a whole number of base units below 2^128.');
 }
 
-export function registerContract(program: Command): void {
+export function registerContract(program: Command, findAbi?: FindAbi): void {
   const contract = program.command('contract').description('deploy and call smart contracts');
   withSendOptions(contract.command('deploy <file> [arguments...]').description('deploy a .sol file or an artifact'))
     .option(...CONTRACT_OPTION)
@@ -63,7 +63,7 @@ export function registerContract(program: Command): void {
     .addHelpText('after', '\nExample:\n  quorate contract call QRT balanceOf org0')
     .action(async (at: string, name: string, given: string[], options: AbiOptions & { from?: string }, command) => {
       const context = contextOf(command);
-      const invocation = await functionCall(context, at, name, given, options);
+      const invocation = await functionCall(context, at, name, given, options, findAbi);
       const output = await tryOut(context, invocation, options.from);
       const result = invocation.decodeResult!(output);
       if (result === output) context.output.warn('these are the bytes as they are: the ABI does not describe them');
@@ -81,7 +81,9 @@ export function registerContract(program: Command): void {
     .addHelpText('after', FUNCTION_HELP)
     .addHelpText('after', '\nExample:\n  quorate contract send QRT approve org1 500 --wallet org0')
     .action(async (at: string, name: string, given: string[], options: SendOptions & AbiOptions, command) => {
-      await sendInvocation(contextOf(command), options, context => functionCall(context, at, name, given, options));
+      await sendInvocation(contextOf(command), options, context =>
+        functionCall(context, at, name, given, options, findAbi),
+      );
     });
   registerProof(contract);
 }

@@ -1,5 +1,5 @@
 /** Makes a call of a contract from the name of a function and its arguments as text, and tries it out. */
-import { valueIfAny } from '../../../client/rpc/node-faults.ts';
+import type { Rpc } from '../../../client/rpc/rpc.ts';
 import { operationOf } from '../../../client/transactions/transaction.ts';
 import type { Address } from '../../../ledger/types/address.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
@@ -31,16 +31,8 @@ export interface Invocation {
   decodeResult?(output: Hex): unknown;
 }
 
-/** With that of its implementation, if it is a proxy. Empty if the node knows none. */
-async function fetchPublishedAbi({ rpc }: AddressBook, address: Hex): Promise<Items> {
-  const { wellFormed } = await import('./abi.ts');
-  const known = valueIfAny(await rpc.call('sources_getNames', { addresses: [address] }));
-  if (known === null) return [];
-  const abis: Items[] = [];
-  for (const each of [address, known[0]?.implementation ?? []].flat())
-    abis.push(JSON.parse(unwrap(await rpc.call('sources_get', { address: each }))?.abi ?? '[]'));
-  return wellFormed(abis.flat());
-}
+/** Returns the ABI of a deployed contract, as far as a node knows it. It need not be well-formed. */
+export type FindAbi = (rpc: Rpc, address: Hex) => Promise<Items>;
 
 export async function functionCall(
   context: AddressBook,
@@ -48,14 +40,15 @@ export async function functionCall(
   name: string,
   given: readonly string[],
   options: AbiOptions,
+  findAbi: FindAbi | undefined,
 ): Promise<Invocation> {
-  const { decodeResult, ERC20, encodeCall, findFunction } = await import('./abi.ts');
+  const { decodeResult, ERC20, encodeCall, findFunction, wellFormed } = await import('./abi.ts');
   const [to] = await readAddress(context, at);
   const builtIn = to === LEDGER_ADDRESS ? ownArtifact('ILedger').abi : tokenAt(to) === null ? null : ERC20;
   const ofFile = options.abi === undefined ? null : readArtifact(options.abi, options.contract).abi;
   // A signature is enough to sign without a node. Results, errors and events need the ABI.
   const needsNoNode = options.offline !== undefined && name.includes('(');
-  const abi = ofFile ?? builtIn ?? (needsNoNode ? [] : await fetchPublishedAbi(context, to));
+  const abi = ofFile ?? builtIn ?? (needsNoNode || !findAbi ? [] : wellFormed(await findAbi(context.rpc, to)));
   const item = findFunction(abi, name, given.length, options.abiHint);
   const [data, accounts] = await withAddresses(context, read => encodeCall(item, given, read));
   return { abi, to, data, value: options.value ?? 0n, accounts, decodeResult: output => decodeResult(item, output) };

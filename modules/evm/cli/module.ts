@@ -2,12 +2,20 @@ import type { ModuleCli } from '../../../cli/module.ts';
 import { FaultError, unwrap } from '../../../ledger/types/errors.ts';
 import type { Hex } from '../rules/port.ts';
 import { importAtCreation } from './import/command.ts';
+import type { FindAbi } from './invocation.ts';
 import { provableSlot, recordedIdOf, verifyRun } from './proof.ts';
 
-export const evmCli: ModuleCli = {
+export const evmCli = (findAbi?: FindAbi): ModuleCli => ({
   name: 'evm',
   commands: [
-    { word: 'contract', after: 'token', load: async () => (await import('./contract.ts')).registerContract },
+    {
+      word: 'contract',
+      after: 'token',
+      async load() {
+        const { registerContract } = await import('./contract.ts');
+        return program => registerContract(program, findAbi);
+      },
+    },
     { word: 'evm', after: 'contract', load: async () => (await import('./evm.ts')).registerEvm },
   ],
   hints: {
@@ -43,4 +51,4 @@ export const evmCli: ModuleCli = {
   provable: [provableSlot],
   verify: verifyRun,
   genesis: importAtCreation,
-};
+});

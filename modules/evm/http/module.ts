@@ -21,7 +21,7 @@ import { FaultError } from '../../../ledger/types/errors.ts';
 import { amountText, named, note, showing, textLike } from '../../../server/schemas.ts';
 import { hasRightChecksum } from '../cli/abi.ts';
 import { linking } from '../cli/addresses.ts';
-import { callOperation, functionCall, type Invocation, tryOut } from '../cli/invocation.ts';
+import { callOperation, type FindAbi, functionCall, type Invocation, tryOut } from '../cli/invocation.ts';
 
 const contractCall = named(
   'CallByName',
@@ -55,12 +55,10 @@ const contractCall = named(
 type ContractCall = v.InferInput<typeof contractCall>;
 
 /** `pointer` is the place of the call in the body. */
-async function invocationOf(rpc: Rpc, call: ContractCall, pointer: string): Promise<Invocation> {
+async function invocationOf(rpc: Rpc, call: ContractCall, pointer: string, findAbi?: FindAbi): Promise<Invocation> {
   try {
-    return await functionCall({ rpc }, call.contract, call.function, call.arguments ?? [], {
-      value: BigInt(call.value ?? 0),
-      abiHint: 'use a published contract',
-    });
+    const options = { value: BigInt(call.value ?? 0), abiHint: 'use a published contract' };
+    return await functionCall({ rpc }, call.contract, call.function, call.arguments ?? [], options, findAbi);
   } catch (error) {
     if (!(error instanceof FaultError) || error.code !== 'USAGE') throw error;
     throw invalidAt(pointer, `is no valid call: ${error.message}`, error.hint);
@@ -79,7 +77,7 @@ const contractResult = named(
   }),
 );
 
-const contractRoute = ({ ledger, wallet }: Gateway): Route =>
+const contractRoute = ({ ledger, wallet }: Gateway, findAbi?: FindAbi): Route =>
   route({
     id: 'readContract',
     method: 'POST',
@@ -95,7 +93,7 @@ const contractRoute = ({ ledger, wallet }: Gateway): Route =>
     errors: ['UNKNOWN_CONTRACT', 'REVERTED', 'HALTED'],
     async answer({ params, body }) {
       const rpc = await ledger.catchUp(params);
-      const invocation = await invocationOf(rpc, body, '');
+      const invocation = await invocationOf(rpc, body, '', findAbi);
       const output = await tryOut({ rpc }, invocation, wallet.address);
       return { json: { result: invocation.decodeResult!(output), output } };
     },
@@ -104,36 +102,36 @@ const contractRoute = ({ ledger, wallet }: Gateway): Route =>
 /** Not an operation of the ledger: the gateway makes an `evm.call` or `evm.callWithValue` of it. */
 const CALL_BY_NAME = 'evm.callByName';
 
-function callTranslation({ ledger }: Gateway): Translate {
+function callTranslation({ ledger }: Gateway, findAbi?: FindAbi): Translate {
   const linked = new Set<Address>();
   let rpc: Rpc | undefined;
   return async (_kind, payload, pointer) => {
     // The caller may just have published the contract, or created the token, through another gateway.
     rpc ??= await ledger.catchUp({});
-    const invocation = await invocationOf(rpc, payload as ContractCall, `${pointer}/payload`);
+    const invocation = await invocationOf(rpc, payload as ContractCall, `${pointer}/payload`, findAbi);
     const accounts = invocation.accounts.filter(account => !linked.has(account));
     for (const account of accounts) linked.add(account);
     return { operation: callOperation(invocation), preparations: linking(accounts) };
   };
 }
 
-const translator: Translator = {
+const translator = (findAbi?: FindAbi): Translator => ({
   kinds: [CALL_BY_NAME],
   takes: kind => kind === CALL_BY_NAME,
   fingerprint(payload, pointer) {
     const call = checked(contractCall, payload, `${pointer}/payload`);
     return utf8(JSON.stringify([call.contract, call.function, call.arguments ?? [], call.value ?? '0']));
   },
-  begin: callTranslation,
+  begin: gateway => callTranslation(gateway, findAbi),
   describe: () => [{ kind: CALL_BY_NAME, payload: contractCall, check: example => checked(contractCall, example) }],
-};
+});
 
-export const evmHttp: ModuleHttp = {
-  routes: gateway => [contractRoute(gateway)],
+export const evmHttp = (findAbi?: FindAbi): ModuleHttp => ({
+  routes: gateway => [contractRoute(gateway, findAbi)],
   tags: { contracts: 'Functions of contracts, by their names.' },
-  translator,
+  translator: translator(findAbi),
   checkLeaf(shape, json) {
     if (shape.type === 'fixed' && shape.isPrefixedHex && shape.length === 20 && !hasRightChecksum(json as string))
       mustBe('an address with a right checksum', 'copy it again');
   },
-};
+});
