@@ -63,8 +63,12 @@ function sendLog(state: State, beat: boolean): void {
   send(state, 'all', { type: 'append', term, height: head.header.height, block: head.id, entries, beat });
 }
 
-/** Leader: sends a heartbeat, which carries its log. */
-export const beat = (state: State): void => sendLog(state, true);
+/** Leader: sends a heartbeat, which carries its log. It asks for lost acks, also of the leader itself. */
+export function beat(state: State): void {
+  sendLog(state, true);
+  // Its own ack is lost if its signer is away. While the followers answer, nothing else would end that wait.
+  if (state.log.some(({ header }) => !state.acks.get(header.height)?.has(state.self!))) state.ackedTo = 0;
+}
 
 /** Figure 2, AppendEntries: stores the leader's log, which {@link appendFromLeader} then processes. */
 export function onAppend(state: State, from: NodeId, message: Append): void {

@@ -133,6 +133,20 @@ describe('a leader', () => {
     expect(delayOf(node, 'beat')).toBeUndefined();
   });
 
+  it('repeats its own ack with a heartbeat if that was lost, as when its signer was away', () => {
+    const node = startCore();
+    elect(node);
+    const Z = blockBy(B, 1);
+    node.names.set(Z.id, 'Z');
+    // None of the effects is performed.
+    node.core.step(node.now, { type: 'built', job: '1/1', block: Z });
+    reportVerdict(node, Z);
+    deliver(node, C, ack(1, Z));
+    expect(takeMessages(node).filter(line => line.startsWith('decision'))).toEqual([]);
+    passTime(node, 250, 'beat');
+    expect(takeMessages(node)).toEqual(['ack Z in 1 to B', 'decision Z in 1 by BC', 'adopt Z in 1 by 12']);
+  });
+
   it.each([
     ['of an earlier term', (Z: StubBlock) => ack(0, Z)],
     ['of a later term', (Z: StubBlock) => ack(2, Z)],
