@@ -1,6 +1,8 @@
 /** Nodes tell each other which bundles they have, so that a vote can show it. Only what a peer says of itself is known. */
+
 import { statSync } from 'node:fs';
 import { type Bytes, fromHex, toHex } from '../../../ledger/types/bytes.ts';
+import { orNull } from '../../../ledger/types/errors.ts';
 import { HASH_LENGTH, type Hash, type PublicKey } from '../../../ledger/types/ids.ts';
 import type { Service, ServicePorts } from '../../../node/module.ts';
 import { bundleFile, findInstalled, readInstalled } from '../bundle/folder.ts';
@@ -17,15 +19,6 @@ export interface Installations extends Service {
   ask(peer: PublicKey, hash: Hash): Promise<boolean | null>;
 }
 
-/** `doctor` tells the operator what is wrong with a file. For callers it is not installed. */
-function unlessBroken<T>(read: () => T | null): T | null {
-  try {
-    return read();
-  } catch {
-    return null;
-  }
-}
-
 export function startInstallations(ports: ServicePorts): Installations {
   const { home } = ports;
   /** A file is hashed again only when it has changed. Only an operator adds to these. */
@@ -40,8 +33,9 @@ export function startInstallations(ports: ServicePorts): Installations {
     return true;
   }
 
-  const has = (hash: Hash): boolean => unlessBroken(() => isIntact(hash)) ?? false;
-  const find: Installations['find'] = hash => unlessBroken(() => findInstalled(home, hash));
+  // `doctor` tells the operator what is wrong with a file. For callers it is not installed.
+  const has = (hash: Hash): boolean => orNull(() => isIntact(hash)) ?? false;
+  const find: Installations['find'] = hash => orNull(() => findInstalled(home, hash));
   const runs = new UnrecordedRuns(ports);
   return {
     find,

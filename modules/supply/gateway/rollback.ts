@@ -101,18 +101,18 @@ export async function captureAllOrNone(document: SplitDocument, ports: CapturePo
     return rolledBack(capture);
   }
   const emitted = byCapture(receipt.events);
-  const voided = new Set<(typeof ordered)[number]>();
   for (const [i, part] of ordered.entries()) {
     const result = resultOf(part, id, ok({ ...receipt, events: emitted[i]! }), declaredHere);
     // An event whose error was declared in advance is recorded as void, and the others stand.
     const isVoid = result.outcome === 'refused';
-    if (isVoid) voided.add(part);
     capture.finish(part, isVoid ? { ...result, outcome: 'recorded', height: receipt.height } : result);
   }
   const rpc = ports.nodes[0]!;
-  const stands = (part: (typeof events)[number]): boolean =>
-    capture.outcomeOf(part) === 'recorded' && !voided.has(part) && !declaredHere.has(part.event.hash);
-  const recorded = [events.filter(stands).map(({ event }) => event)];
+  const standing = events.filter(({ index, event }) => {
+    const { outcome, code } = capture.results.get(index)!;
+    return outcome === 'recorded' && code !== 'DECLARED_ERROR' && !declaredHere.has(event.hash);
+  });
+  const recorded = [standing.map(({ event }) => event)];
   const warnings = await Promise.all([commissioningWarnings(rpc, recorded), shipmentWarnings(rpc, recorded)]);
   return capture.resultFor(0, { ...described, notices: [...described.notices, ...warnings.flat(2)] });
 }
